@@ -83,7 +83,7 @@ networkPolicy:
   clients: all
   # The same for the port 9094 of external. Behind a balancer, the source may be a worker.
   externalClients: all
-  # Lets the pods reach the nodes, DNS and the ports of the archive and the issuers, and nothing else unless another policy allows it.
+  # Lets the pods reach the nodes, DNS and the ports of the archive, the issuers and the links, and nothing else unless another policy allows it.
   egress: false
 
 archive:
@@ -108,6 +108,12 @@ archive:
   kmsKey: ""
   # The HTTP proxy for the store, as http://host:port.
   proxy: ""
+
+links:
+  # The Secret with a key NAME.properties for the source of each link, and with the files that those name. Empty: no links.
+  secret: ""
+  # The ports of the sources' brokers, which networkPolicy.egress opens.
+  ports: [9092, 9093]
 
 # The Service RELEASE leads to any ready node. RELEASE-console leads to any node, ready or not, and RELEASE-1 to node 1.
 service:

@@ -38,6 +38,11 @@ adminSecret is {{ .Values.adminSecret }}, but there is no such Secret with the k
 {{- if and (eq (include "quorate.archiveCredentials" .) "file") (not (dig "data" "credentials" "" (lookup "v1" "Secret" $namespace .Values.archive.secret))) }}
 archive.secret is {{ .Values.archive.secret }}, but there is no such Secret with the key credentials
 {{- end }}
+{{- with (.Values.links).secret }}
+{{- if not (lookup "v1" "Secret" $namespace .) }}
+links.secret is {{ . }}, but there is no such Secret
+{{- end }}
+{{- end }}
 {{- range .Values.secrets }}
 {{- if not (lookup "v1" "Secret" $namespace .) }}
 secrets has {{ . }}, but there is no such Secret

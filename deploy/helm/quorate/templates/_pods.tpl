@@ -56,13 +56,16 @@ resources:
   limits: {{ include "quorate.limits" . }}
 {{- end }}
 
-{{/* The mounts and the volumes of the values "secrets", "archive.secret" and "podLogins". */}}
+{{/* The mounts and the volumes of the values "secrets", "archive.secret", "links.secret" and "podLogins". */}}
 {{- define "quorate.secretMounts" -}}
 {{- range $index, $secret := .Values.secrets }}
 - {name: secret-{{ $index }}, mountPath: /etc/quorate/secrets/{{ $secret }}, readOnly: true}
 {{- end }}
 {{- if eq (include "quorate.archiveCredentials" .) "file" }}
 - {name: archive, mountPath: /etc/quorate/archive, readOnly: true}
+{{- end }}
+{{- if (.Values.links).secret }}
+- {name: links, mountPath: /etc/quorate/links, readOnly: true}
 {{- end }}
 {{- if .Values.podLogins }}
 - {name: kubernetes, mountPath: /etc/quorate/kubernetes, readOnly: true}
@@ -75,6 +78,9 @@ resources:
 {{- end }}
 {{- if eq (include "quorate.archiveCredentials" .) "file" }}
 - {name: archive, secret: {secretName: {{ quote .Values.archive.secret }}, defaultMode: 0440}}
+{{- end }}
+{{- with (.Values.links).secret }}
+- {name: links, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
 {{- end }}
 {{- if .Values.podLogins }}
 - name: kubernetes
@@ -119,6 +125,9 @@ resources:
 - {name: QUORATE_TLS_CERT_FILE, value: /etc/quorate/tls/node-$(ID).crt}
 - {name: QUORATE_TLS_KEY_FILE, value: /etc/quorate/tls/node-$(ID).key}
 - {name: QUORATE_AUTH_ADMIN_FILE, value: /etc/quorate/admin/admin}
+{{- end }}
+{{- if (.Values.links).secret }}
+- {name: QUORATE_LINKS_SOURCES_DIR, value: /etc/quorate/links}
 {{- end }}
 {{- with include "quorate.archiveCredentials" . }}
 - {name: QUORATE_ARCHIVE_CREDENTIALS, value: {{ . }}}

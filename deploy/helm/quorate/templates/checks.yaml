@@ -35,6 +35,7 @@
 {{- $_ := set $named "storage.className" .Values.storage.className }}
 {{- $_ = set $named "monitoring.tokenSecret" .Values.monitoring.tokenSecret }}
 {{- $_ = set $named "archive.secret" (.Values.archive).secret }}
+{{- $_ = set $named "links.secret" (.Values.links).secret }}
 {{- $_ = set $named "external.domain" $external.domain }}
 {{- $_ = set $named "external.host" $external.host }}
 {{- range $value, $names := $named }}
@@ -92,7 +93,7 @@
 {{- fail "archive.serviceAccountAnnotations needs archive.url, workload-identity, web-identity or container in archive.credentials, and no serviceAccountName" }}
 {{- end }}
 
-{{- $taken := `^(cluster\..*|node\..*|data\.dir|.*\.(listen|listeners|advertise)|http\.allowed_hosts|tls\.(mode|cert_file|key_file|ca_file)|auth\.admin_file|archive\.(url|endpoint|region|credentials.*|encryption|kms_key|proxy))$` }}
+{{- $taken := `^(cluster\..*|node\..*|data\.dir|.*\.(listen|listeners|advertise)|http\.allowed_hosts|tls\.(mode|cert_file|key_file|ca_file)|auth\.admin_file|links\.sources_dir|archive\.(url|endpoint|region|credentials.*|encryption|kms_key|proxy))$` }}
 {{- range $section, $keys := .Values.settings }}
 {{- range $key, $_ := $keys }}
 {{- if regexMatch $taken (print $section "." $key) }}

@@ -127,6 +127,13 @@ spec:
         - port: {{ hasSuffix "identity" . | ternary 443 80 }}
         {{- end }}
     {{- end }}
+    {{- if and (.Values.links).secret (.Values.links).ports }}
+    # These ports are open to any address. A node calls only the addresses that the file of a source allows.
+    - ports:
+        {{- range .Values.links.ports }}
+        - port: {{ int . }}
+        {{- end }}
+    {{- end }}
     {{- with include "quorate.issuerOrigins" . }}
     # The same for the issuers. A policy sees Kubernetes at the port behind its Service, which is mostly 443 or 6443.
     - ports:
