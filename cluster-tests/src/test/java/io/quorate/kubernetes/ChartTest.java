@@ -77,6 +77,9 @@ class ChartTest {
             archive.url=s3://logs                     | set archive.secret
             archive.serviceAccountAnnotations.a=b     | web-identity or container
             settings.archive.url=s3://logs            | archive.url, which the chart sets itself
+            links.secret=Sources                      | a name has only small letters
+            links.ports={0}                           | '/links/ports/0'
+            settings.links.sources_dir=/tmp           | links.sources_dir, which the chart sets itself
             settings.tls.mode=off                     | tls.mode, which the chart sets itself
             """)
     void wrongValue(String values, String cause) {
@@ -311,6 +314,21 @@ class ChartTest {
         assertFalse(pod.contains("QUORATE_HEAP"), pod);
         assertTrue(pod.contains("--set=log.segment_bytes=67108864"), pod);
         assertFalse(pod.contains("1280Mi"), pod);
+    }
+
+    @Test
+    @DisplayName("mounts the sources of links as a whole Secret, so that its changes arrive, and opens their ports")
+    void links() {
+        String values = "links.secret=sources,links.ports={9094},networkPolicy.egress=true";
+        String pod = pod(values).toString();
+
+        assertTrue(pod.contains("{\"name\":\"QUORATE_LINKS_SOURCES_DIR\",\"value\":\"/etc/quorate/links\"}"), pod);
+        assertTrue(pod.contains("{\"name\":\"links\",\"mountPath\":\"/etc/quorate/links\",\"readOnly\":true}"), pod);
+        assertTrue(pod.contains("{\"name\":\"links\",\"secret\":{\"secretName\":\"sources\""), pod);
+        assertEquals(
+                List.of("53", "53", "9094"),
+                texts(render(values, "NetworkPolicy").get(1), "port"));
+        assertEquals(pod("links=null"), pod("links.ports={9094}"));
     }
 
     @Test

@@ -2,6 +2,8 @@
 package io.quorate.cli.read;
 
 import io.quorate.client.LogRecord;
+import io.quorate.client.ReaderConfig;
+import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.ReceivedRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,6 +13,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -24,6 +27,9 @@ final class LastRecords {
     static final int MAX_COUNT = 1_000_000;
 
     private static final int SMALLEST_STEP = 256;
+
+    /** After an empty step of this size, the next one might reach far into the records before the hole. */
+    private static final int LARGE_HOLE = 1 << 16;
 
     /** The records that are held at once, in order to print them by time. */
     private static final long MAX_HELD_BYTES = 16 << 20;
@@ -44,6 +50,8 @@ final class LastRecords {
     /** The oldest one is at the head. */
     private final PriorityQueue<Place> newest = new PriorityQueue<>(BY_TIME);
 
+    private long scannedRecords;
+
     LastRecords(Partitions partitions, int count, Predicate<ReceivedRecord> filter) {
         this.partitions = partitions;
         this.count = count;
@@ -57,6 +65,7 @@ final class LastRecords {
         long step = count;
         for (long to = end; to > first && count > 0; step = Math.max(SMALLEST_STEP, 2 * step)) {
             long from = Math.max(first, to - step);
+            long scannedBefore = scannedRecords;
             for (Iterator<Place> found = matches(partition, from, to).descendingIterator(); found.hasNext(); ) {
                 Place place = found.next();
                 latestMillis = Math.min(latestMillis, place.timeMillis());
@@ -69,7 +78,26 @@ final class LastRecords {
                 }
             }
             to = from;
+            if (scannedRecords == scannedBefore && step >= LARGE_HOLE) {
+                to = endOfRecords(partition, first, from);
+                step = 0;
+            }
         }
+    }
+
+    /** The offset after the last record in a range; {@code first} if it has none. */
+    private long endOfRecords(int partition, long first, long end) {
+        long[] low = {first};
+        for (long high = end; low[0] < high; ) {
+            long middle = low[0] + (high - low[0]) / 2;
+            partitions.scan(
+                    partition, new ReaderConfig(Position.offset(middle), OptionalLong.of(high), 1, false), record -> {
+                        low[0] = record.offset() + 1;
+                        return false;
+                    });
+            high = low[0] > middle ? high : middle;
+        }
+        return low[0];
     }
 
     private boolean isOldestOrOut(int partition, long offset, long timeMillis) {
@@ -79,6 +107,7 @@ final class LastRecords {
     private Deque<Place> matches(int partition, long from, long to) {
         Deque<Place> found = new ArrayDeque<>();
         partitions.scan(partition, from, to, record -> {
+            scannedRecords++;
             if (filter.test(record)) {
                 found.add(new Place(record.appendTimeMillis(), partition, record.offset(), bytesOf(record)));
                 if (found.size() > count) {
