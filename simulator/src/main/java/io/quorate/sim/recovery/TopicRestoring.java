@@ -31,8 +31,7 @@ final class TopicRestoring {
     /** The time of a node is at most this far ahead. */
     private static final int SKEW_MILLIS = 1_000;
 
-    private static final Pattern NEWEST_NAMESAKE =
-            Pattern.compile("has several topics \\S+ add --at (\\S+) for the one that was deleted then");
+    private static final Pattern NEWEST_NAMESAKE = Pattern.compile("several topics \\S+ add --at (\\S+)");
 
     private final UncheckedCluster cluster;
     private final Faults faults;
