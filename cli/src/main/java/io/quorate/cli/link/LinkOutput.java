@@ -80,6 +80,7 @@ final class LinkOutput {
         config.prefixes().forEach(prefix -> parts.add(prefix + "*"));
         return String.join(", ", parts)
                 + (config.excludedTopics().isEmpty() ? "" : ", except " + String.join(", ", config.excludedTopics()))
+                + (config.standby() ? "; users and rules" : "")
                 + (config.maxBytesPerSecond() == 0
                         ? ""
                         : "; at most " + ByteSize.formatWithUnit(config.maxBytesPerSecond()) + "/s on each node");
@@ -152,6 +153,8 @@ final class LinkOutput {
                         config.excludedTopics()),
                 "maxBytesPerSecond",
                 config.maxBytesPerSecond(),
+                "standby",
+                config.standby(),
                 "copiedUntil",
                 link.copiedUntil().map(Instant::toString).orElse(null),
                 "offsetsBehind",

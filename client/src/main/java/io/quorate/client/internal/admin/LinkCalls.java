@@ -58,6 +58,7 @@ public final class LinkCalls implements Links {
                         .addAllPrefixes(config.prefixes())
                         .addAllExcludedTopics(config.excludedTopics()))
                 .setMaxBytesPerSecond(config.maxBytesPerSecond())
+                .setStandby(config.standby())
                 .setDryRun(dryRun)
                 .build();
         CreateLinkResponse plan =
@@ -135,7 +136,8 @@ public final class LinkCalls implements Links {
                         .withTopics(selection.getTopicsList())
                         .withPrefixes(selection.getPrefixesList())
                         .withExcludedTopics(selection.getExcludedTopicsList())
-                        .withMaxBytesPerSecond(link.getMaxBytesPerSecond()),
+                        .withMaxBytesPerSecond(link.getMaxBytesPerSecond())
+                        .withStandby(link.getStandby()),
                 Optional.of(link.getCopiedUntilMs())
                         .filter(millis -> millis > 0)
                         .map(Instant::ofEpochMilli),

@@ -131,7 +131,7 @@ public final class LinkTable {
         if (known != null && !asCreated(known).equals(link)) {
             return Optional.of(Refusal.of(
                             Reason.LINK_EXISTS,
-                            "link \"" + link.getName() + "\" exists with another source, other topics or another rate")
+                            "link \"" + link.getName() + "\" exists with another source, other topics or other options")
                     .with("link", link.getName()));
         }
         return known == null && links.size() >= MAX_LINKS

@@ -139,6 +139,7 @@ final class LinkStatus {
                 .setSourceClusterId(link.getSourceClusterId())
                 .setSelection(link.getSelection())
                 .setMaxBytesPerSecond(link.getMaxBytesPerSecond())
+                .setStandby(link.getStandby())
                 .setCopiedUntilMs(untilMillis)
                 .setOffsetsBehind(behind)
                 .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)

@@ -59,6 +59,7 @@ final class LinkRequests implements LinkApi {
                 .setName(request.getLink())
                 .setSelection(request.getSelection())
                 .setMaxBytesPerSecond(request.getMaxBytesPerSecond())
+                .setStandby(request.getStandby())
                 .build();
         whenLeading(
                 answer,
