@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,15 +30,9 @@ import picocli.CommandLine.Parameters;
         name = "promote",
         header = "End the copying for good, and let applications write the topics.",
         description =
-                "Stop the applications at the source first. The verb waits up to --timeout until nothing stands in the way. If it is interrupted, run it again.",
+                "Stop the applications at the source first, or give --force if it is lost. The verb waits up to --timeout until nothing stands in the way. If it is interrupted, run it again.",
         defaultValueProvider = LinkVerb.LongTimeout.class)
 final class PromoteVerb extends ClientVerb {
-    private static final long PAUSE_MILLIS = 250;
-    /** The client repeats a request silently, so one request does not get all of --timeout. */
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
-    /** The numbers in an obstacle change with each answer, which would flood the terminal. */
-    private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(5);
-
     @Parameters(paramLabel = "LINK", description = "Its name.")
     private String link = "";
 
@@ -55,14 +50,23 @@ final class PromoteVerb extends ClientVerb {
             description = "Also promote topics that are halted, or that may differ from the source.")
     private boolean acceptDifferences;
 
+    @Option(
+            names = "--force",
+            description = "Promote without the source, which loses the records that are not copied yet.")
+    private boolean force;
+
+    @Option(
+            names = "--skip",
+            paramLabel = "OFFSETS",
+            description =
+                    "With --force: the offsets that each partition leaves out, so that those of lost records are not given again. Default: a billion.")
+    private @Nullable Long skip;
+
     @Mixin
     private final Confirmation confirmation = new Confirmation();
 
     @Mixin
     private final TextOutput output = new TextOutput();
-
-    private List<String> shown = List.of();
-    private long shownNanos;
 
     PromoteVerb(CliContext context) {
         super(context);
@@ -70,17 +74,43 @@ final class PromoteVerb extends ClientVerb {
 
     @Override
     public Integer call() {
-        Promotion promotion = Promotion.ALL.withTopics(topics).withDifferencesAccepted(acceptDifferences);
+        if (skip != null && (!force || skip < 1)) {
+            throw CliException.usage(
+                    force ? "--skip " + skip + " leaves no hole" : "only a forced promotion skips offsets",
+                    "give --force with a --skip above the number of records that a partition may lack");
+        }
+        Promotion promotion = Promotion.ALL
+                .withTopics(topics)
+                .withDifferencesAccepted(acceptDifferences)
+                .withForce(force)
+                .withSkippedOffsets(skip == null ? 0 : skip);
         if (!dryRun) {
             destructible();
         }
-        try (QuorateClient client = connect(timeout().compareTo(REQUEST_TIMEOUT) < 0 ? timeout() : REQUEST_TIMEOUT)) {
+        try (QuorateClient client = connect(Attempts.requestTimeout(timeout()))) {
             if (dryRun) {
-                return report(client.links().previewPromote(link, promotion));
+                PromotionStatus preview = client.links().previewPromote(link, promotion);
+                risks(preview).forEach(risk -> terminal().error("warning: " + risk));
+                return report(preview);
             }
-            confirmation.require(terminal(), price(client.links().describe(link)));
-            return report(promote(client.links(), promotion));
+            List<String> price = new ArrayList<>(price(client.links().describe(link)));
+            if (force) {
+                price.addAll(risks(client.links().previewPromote(link, promotion)));
+            }
+            confirmation.require(terminal(), price);
+            return report(new Attempts(terminal(), timeout())
+                    .repeat(
+                            () -> client.links().promote(link, promotion),
+                            PromotionStatus::done,
+                            status -> status.obstacles().isEmpty()
+                                    ? List.of("the promotion is decided, and not all partitions take appends yet")
+                                    : status.obstacles(),
+                            "the promotion may have been decided; run the command again to finish it"));
         }
+    }
+
+    private static List<String> risks(PromotionStatus status) {
+        return status.risks().stream().map(TextBytes::escaped).toList();
     }
 
     private List<String> price(LinkInfo info) {
@@ -95,45 +125,6 @@ final class PromoteVerb extends ClientVerb {
                         + (acceptDifferences ? ", and so do those that a halted topic lacks" : ""));
     }
 
-    /** Returns the last answer. */
-    private PromotionStatus promote(Links links, Promotion promotion) {
-        long startNanos = System.nanoTime();
-        while (true) {
-            try {
-                PromotionStatus status = links.promote(link, promotion);
-                if (status.done() || isOver(startNanos)) {
-                    return status;
-                }
-                show(
-                        status.obstacles().isEmpty()
-                                ? List.of("the promotion is decided, and not all partitions take appends yet")
-                                : status.obstacles());
-            } catch (QuorateException e) {
-                if (!e.isRetriable() && !e.reason().equals("SOURCE_UNAVAILABLE")) {
-                    throw e;
-                }
-                if (isOver(startNanos)) {
-                    throw CliException.of(e)
-                            .withAdvice("the promotion may have been decided; run the command again to finish it");
-                }
-                show(List.of(String.valueOf(e.getMessage())));
-            }
-            Pause.millis(PAUSE_MILLIS);
-        }
-    }
-
-    private boolean isOver(long startNanos) {
-        return Duration.ofNanos(System.nanoTime() - startNanos).compareTo(timeout()) >= 0;
-    }
-
-    private void show(List<String> reasons) {
-        if (shown.isEmpty() || (!reasons.equals(shown) && System.nanoTime() - shownNanos >= REPEAT_NANOS)) {
-            reasons.forEach(reason -> terminal().error("waiting: " + TextBytes.escaped(reason)));
-            shown = reasons;
-            shownNanos = System.nanoTime();
-        }
-    }
-
     private int report(PromotionStatus status) {
         String subject = Confirmation.count(status.topics().size(), "topic") + " of link " + link;
         if (output.isJson()) {
@@ -145,6 +136,8 @@ final class PromoteVerb extends ClientVerb {
                             status.topics(),
                             "obstacles",
                             status.obstacles(),
+                            "risks",
+                            status.risks(),
                             "done",
                             status.done())));
         } else if (status.done()) {

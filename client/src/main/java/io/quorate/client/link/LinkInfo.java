@@ -21,7 +21,9 @@ public final class LinkInfo {
         HALTED,
         /** The promotion is decided, and not all partitions take appends yet. */
         PROMOTING,
-        PROMOTED;
+        PROMOTED,
+        /** Neither applications nor the link write the topic, until a reversal is finished. */
+        FENCED;
 
         @Override
         public String toString() {

@@ -8,7 +8,7 @@ import java.util.List;
  * offsets, their settings, and the offsets of their consumer groups.
  *
  * <p>Thread-safe. Each method waits for its answer, may be repeated, and throws {@link io.quorate.client.QuorateException}
- * if it is refused or out of time. The methods that create and promote ask the source, so they may take 30 s longer than
+ * if it is refused or out of time. The methods that create, promote and reverse ask the source, so they may take 30 s longer than
  * the client's request timeout.
  */
 public interface Links {
@@ -36,6 +36,19 @@ public interface Links {
 
     /** Returns the obstacles of {@link #promote}, and changes nothing. */
     PromotionStatus previewPromote(String link, Promotion promotion);
+
+    /**
+     * Takes the next step of a switch between two Quorate clusters. It fences the source's topics, promotes them here, lets the
+     * source copy them, and deletes the link here. It also works after a promotion, forced or not. Repeat the call until {@link
+     * ReversalStatus#done}; from then on it fails as UNKNOWN_LINK. The source's nodes need a file with the link's name that leads
+     * to this cluster.
+     *
+     * @param source {@link io.quorate.client.QuorateClient#links} of a client of the link's source
+     */
+    ReversalStatus reverse(String link, Links source, Reversal reversal);
+
+    /** Returns what stands in the way of the fence of {@link #reverse}, and changes nothing. */
+    ReversalStatus previewReverse(String link, Links source, Reversal reversal);
 
     /** Deletes a link whose topics are all promoted, and keeps those. Returns false if there was no such link. */
     boolean delete(String link);

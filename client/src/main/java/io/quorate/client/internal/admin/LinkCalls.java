@@ -10,6 +10,8 @@ import io.quorate.client.link.LinkPlan;
 import io.quorate.client.link.Links;
 import io.quorate.client.link.Promotion;
 import io.quorate.client.link.PromotionStatus;
+import io.quorate.client.link.Reversal;
+import io.quorate.client.link.ReversalStatus;
 import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.CreateLinkResponse;
 import io.quorate.v1.DeleteLinkRequest;
@@ -21,6 +23,9 @@ import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.ListLinksRequest;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
+import io.quorate.v1.UncopiedTopic;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -76,9 +81,13 @@ public final class LinkCalls implements Links {
 
     @Override
     public LinkInfo describe(String link) {
+        return info(description(link));
+    }
+
+    private LinkDescription description(String link) {
         var request = DescribeLinkRequest.newBuilder().setLink(link).build();
-        return info(calls.ask("description of link '" + link + "'", LinkServiceGrpc.getDescribeLinkMethod(), request)
-                .getLink());
+        return calls.ask("description of link '" + link + "'", LinkServiceGrpc.getDescribeLinkMethod(), request)
+                .getLink();
     }
 
     @Override
@@ -102,15 +111,88 @@ public final class LinkCalls implements Links {
     }
 
     private PromotionStatus promote(String link, Promotion promotion, boolean dryRun) {
-        PromoteLinkRequest request = PromoteLinkRequest.newBuilder()
+        Arguments.requireNotNegative("skippedOffsets", promotion.skippedOffsets());
+        PromoteLinkResponse status = promote(PromoteLinkRequest.newBuilder()
                 .setLink(link)
                 .addAllTopics(promotion.topics())
                 .setAcceptDifferences(promotion.differencesAccepted())
+                .setForce(promotion.forced())
+                .setSkipOffsets(promotion.skippedOffsets())
                 .setDryRun(dryRun)
+                .build());
+        return new PromotionStatus(
+                status.getTopicsList(), status.getObstaclesList(), status.getRisksList(), status.getDone());
+    }
+
+    private PromoteLinkResponse promote(PromoteLinkRequest request) {
+        return withSource(
+                "promotion of link '" + request.getLink() + "'",
+                LinkServiceGrpc.getPromoteLinkMethod(),
+                request,
+                !request.getDryRun());
+    }
+
+    @Override
+    public ReversalStatus reverse(String link, Links source, Reversal reversal) {
+        return reverse(link, source, reversal, /* dryRun= */ false);
+    }
+
+    @Override
+    public ReversalStatus previewReverse(String link, Links source, Reversal reversal) {
+        return reverse(link, source, reversal, /* dryRun= */ true);
+    }
+
+    private ReversalStatus reverse(String link, Links source, Reversal reversal, boolean dryRun) {
+        if (!(source instanceof LinkCalls other)) {
+            throw new IllegalArgumentException("source must come from QuorateClient.links()");
+        }
+        LinkDescription described = description(link);
+        ReverseLinkRequest request = ReverseLinkRequest.newBuilder()
+                .setLink(described)
+                .setDryRun(dryRun)
+                .setAcceptDifferences(reversal.differencesAccepted())
+                .addAllKept(reversal.kept().stream().map(LinkCalls::message).toList())
                 .build();
-        PromoteLinkResponse status = withSource(
-                "promotion of link '" + link + "'", LinkServiceGrpc.getPromoteLinkMethod(), request, !dryRun);
-        return new PromotionStatus(status.getTopicsList(), status.getObstaclesList(), status.getDone());
+        ReverseLinkResponse status = other.withSource(
+                "reversal of link '" + link + "'", LinkServiceGrpc.getReverseLinkMethod(), request, !dryRun);
+        List<String> obstacles = status.getObstaclesList();
+        if (status.getDone() && !dryRun) {
+            delete(link);
+        } else if (status.getFenced() && !described.getPromoted()) {
+            PromoteLinkRequest.Builder promotion = PromoteLinkRequest.newBuilder()
+                    .setLink(link)
+                    .setAcceptDifferences(reversal.differencesAccepted())
+                    .setFence(PromoteLinkRequest.Fence.newBuilder()
+                            .addAllTopics(described.getTopicsList().stream()
+                                    .map(LinkedTopic::getName)
+                                    .toList()));
+            obstacles = promote(promotion.build()).getObstaclesList();
+        }
+        return new ReversalStatus(
+                obstacles,
+                status.getUncopiedList().stream().map(LinkCalls::uncopied).toList(),
+                status.getDone());
+    }
+
+    private static ReversalStatus.Uncopied uncopied(UncopiedTopic topic) {
+        return new ReversalStatus.Uncopied(
+                topic.getName(),
+                topic.getGroupId(),
+                topic.getMayStay(),
+                topic.getPartitionsList().stream()
+                        .map(range -> new ReversalStatus.Range(range.getFromOffset(), range.getNextOffset()))
+                        .toList());
+    }
+
+    private static UncopiedTopic message(ReversalStatus.Uncopied topic) {
+        UncopiedTopic.Builder message = UncopiedTopic.newBuilder()
+                .setName(topic.name())
+                .setGroupId(topic.groupId())
+                .setMayStay(topic.mayStay());
+        topic.partitions().forEach(range -> message.addPartitionsBuilder()
+                .setFromOffset(range.fromOffset())
+                .setNextOffset(range.nextOffset()));
+        return message.build();
     }
 
     @Override

@@ -65,8 +65,8 @@ public final class VirtualCluster {
     public static final int MAX_BATCH_BYTES = 100_000;
     static final long MAX_INFLIGHT_BYTES = 200_000;
 
-    private final VirtualTime time = new VirtualTime();
-    private final VirtualNetwork network = new VirtualNetwork(time);
+    private final VirtualTime time;
+    private final VirtualNetwork network;
     private final SortedMap<NodeId, VirtualNode> nodes = new TreeMap<>();
     private final SortedMap<NodeId, String> addresses = new TreeMap<>();
     private final RaftConfig raft;
@@ -104,6 +104,13 @@ public final class VirtualCluster {
     }
 
     private VirtualCluster(int size, RaftConfig raft, ScrubSettings scrub, long maxTailBytes, DiskLimits disk) {
+        this(size, raft, scrub, maxTailBytes, disk, new VirtualTime());
+    }
+
+    private VirtualCluster(
+            int size, RaftConfig raft, ScrubSettings scrub, long maxTailBytes, DiskLimits disk, VirtualTime time) {
+        this.time = time;
+        this.network = new VirtualNetwork(time);
         this.disk = disk;
         this.raft = raft;
         this.scrub = scrub;
@@ -114,6 +121,14 @@ public final class VirtualCluster {
         for (NodeId id : addresses.keySet()) {
             nodes.put(id, new VirtualNode(settings(id, addresses, false), time, network, ClusterSeed.of(id.value())));
         }
+    }
+
+    /** Creates another cluster of this size, with a network of its own. Time passes for both, whichever runs. */
+    public VirtualCluster beside(String otherId) {
+        VirtualCluster other = new VirtualCluster(addresses.size(), raft, scrub, maxTailBytes, disk, time);
+        other.clusterId = otherId;
+        other.nodes.keySet().forEach(id -> other.configure(id.value(), addresses.size(), false));
+        return other;
     }
 
     private NodeSettings settings(NodeId id, SortedMap<NodeId, String> all, boolean joins) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.link;
 
+import java.util.function.Function;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -19,17 +20,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
- * The part of the registry that has the links, and the topics that they have created.
+ * The part of the registry that has the links, and the topics that they have created or fenced.
  *
  * <pre>
  *   COPYING ──has caught up──► FOLLOWING ──promotion──► PROMOTING ──all partitions are released──► PROMOTED
  * </pre>
  *
- * <p>A stage never falls, and a promotion may also begin at the first. A topic's record stays for as long as the topic.
+ * <p>A promotion may also begin at the first stage. Only a fence lowers a stage, and it begins a new attachment. A topic's record
+ * stays for as long as the topic.
  */
 public final class LinkTable {
     /** Each link has a thread and its connections on every node. */
@@ -39,11 +40,11 @@ public final class LinkTable {
 
     private final Map<String, StoredLink> links = new TreeMap<>();
     private final Map<String, StoredLinkedTopic> topics = new TreeMap<>();
-    private final ToIntFunction<String> partitionCounts;
+    private final Function<String, List<Long>> groupIds;
 
-    /** @param partitionCounts gives the number of a topic's partitions */
-    public LinkTable(ToIntFunction<String> partitionCounts) {
-        this.partitionCounts = partitionCounts;
+    /** @param groupIds gives those of a topic's partitions; none if there is no such topic */
+    public LinkTable(Function<String, List<Long>> groupIds) {
+        this.groupIds = groupIds;
     }
 
     public List<StoredLink> all() {
@@ -84,6 +85,29 @@ public final class LinkTable {
         return topic.getStageValue() < Stage.STAGE_PROMOTING_VALUE;
     }
 
+    /** The number of the topic's attachment in the logs of its partitions. */
+    public static long numberOf(StoredLinkedTopic topic) {
+        return topic.getGroupId() + topic.getAttachments();
+    }
+
+    private boolean isCurrent(StoredLinkedTopic topic) {
+        return topic(topic.getTopic())
+                .filter(known ->
+                        known.getGroupId() == topic.getGroupId() && known.getAttachments() == topic.getAttachments())
+                .isPresent();
+    }
+
+    /** A reversal may delete a topic to copy it anew. A client that created it again would be a second writer. */
+    public Optional<Refusal> whyReserved(String topic) {
+        return links.values().stream()
+                .filter(link -> !link.getPromoted()
+                        && link.getReservedTopicsList().contains(topic)
+                        && !link.getFinishedTopicsList().contains(topic))
+                .findFirst()
+                .flatMap(link -> refused("link \"" + link.getName() + "\" copies topic \"" + topic
+                        + "\", so only that link creates it until its promotion"));
+    }
+
     /** True until all partitions of the topic take appends. */
     public boolean isLinked(String topic) {
         return topic(topic)
@@ -119,6 +143,8 @@ public final class LinkTable {
                 advance(
                         command.getAdvance().getTopicsList(),
                         command.getAdvance().getPromotedLink());
+            case FENCE -> fence(command.getFence());
+            case RESUME -> resume(command.getResume());
             case CHANGE_NOT_SET ->
                 throw new UnreadableLogException(
                         "a change of links that this release does not know; a newer one wrote it");
@@ -143,7 +169,7 @@ public final class LinkTable {
 
     /** The link without its progress. */
     public static StoredLink asCreated(StoredLink link) {
-        return link.toBuilder().clearFinishedTopics().clearPromoted().build();
+        return link.toBuilder().clearFinishedTopics().clearPromoted().clearReservedTopics().clearHighestOffset().build();
     }
 
     private Optional<Refusal> create(StoredLink link) {
@@ -158,8 +184,7 @@ public final class LinkTable {
         if (find(name) instanceof Result.Refused<StoredLink> unknown) {
             return Optional.of(unknown.refusal());
         }
-        List<StoredLinkedTopic> own = topicsOf(name);
-        List<String> unfinished = own.stream()
+        List<String> unfinished = topicsOf(name).stream()
                 .map(StoredLinkedTopic::getTopic)
                 .filter(this::isLinked)
                 .toList();
@@ -168,9 +193,87 @@ public final class LinkTable {
                     "link \"" + name + "\" has " + unfinished.size() + " topics that are not promoted, such as \""
                             + unfinished.get(0) + "\"; promote them, or delete the link together with these copies");
         }
-        own.forEach(topic ->
-                topics.put(topic.getTopic(), topic.toBuilder().clearLink().build()));
-        links.remove(name);
+        remove(name);
+        return Optional.empty();
+    }
+
+    private void remove(String link) {
+        topicsOf(link).forEach(topic -> attach(topic.toBuilder().clearLink().build()));
+        links.remove(link);
+    }
+
+    /** A fence may add to an earlier one, or take the place of a link to the same source that is promoted. */
+    public Optional<Refusal> whyNotFenced(StoredLink link) {
+        StoredLink known = links.get(link.getName());
+        if (known != null
+                && !(known.getSourceClusterId().equals(link.getSourceClusterId())
+                        && (known.getFenced() || isFinished(known)))) {
+            return Optional.of(Refusal.of(
+                            Reason.LINK_EXISTS,
+                            "the source has a link \"" + link.getName()
+                                    + "\" of its own; finish its promotion, and delete it")
+                    .with("link", link.getName()));
+        }
+        return link.getReservedTopicsList().stream()
+                .filter(this::isLinked)
+                .flatMap(name -> topic(name).stream())
+                .filter(topic -> !topic.getLink().equals(link.getName()))
+                .findFirst()
+                .flatMap(topic -> refused("link \"" + topic.getLink() + "\" of the source copies topic \""
+                        + topic.getTopic() + "\"; promote it there first"))
+                .or(() -> known == null ? whyNotCreated(link) : Optional.empty());
+    }
+
+    private boolean isFinished(StoredLink link) {
+        return link.getPromoted() && topicsOf(link.getName()).stream().noneMatch(topic -> isLinked(topic.getTopic()));
+    }
+
+    private Optional<Refusal> fence(StoredLink link) {
+        Optional<Refusal> refusal = whyNotFenced(link);
+        if (refusal.isPresent()) {
+            return refusal;
+        }
+        Set<String> names = new TreeSet<>(link.getReservedTopicsList());
+        StoredLink known = links.get(link.getName());
+        if (known != null && known.getFenced()) {
+            names.addAll(known.getReservedTopicsList());
+        } else if (known != null) {
+            remove(link.getName());
+        }
+        links.put(
+                link.getName(),
+                link.toBuilder().clearReservedTopics().addAllReservedTopics(names).build());
+        for (String name : names) {
+            List<Long> ids = groupIds.apply(name);
+            if (!ids.isEmpty() && !isLinked(name)) {
+                attach(StoredLinkedTopic.newBuilder()
+                        .setTopic(name)
+                        .setLink(link.getName())
+                        .setGroupId(ids.get(0))
+                        .setStage(Stage.STAGE_COPYING)
+                        .setAttachments(
+                                topic(name).map(StoredLinkedTopic::getAttachments).orElse(0L) + 1)
+                        .build());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<Refusal> resume(ChangeLinksCommand.Resume resume) {
+        StoredLink link = links.get(resume.getLink());
+        if (link == null
+                || !link.getFenced()
+                || resume.getTopicsCount() != topicsOf(link.getName()).size()
+                || !resume.getTopicsList().stream().allMatch(this::isCurrent)) {
+            return refused("link \"" + resume.getLink() + "\" has changed meanwhile; repeat the reversal");
+        }
+        links.put(
+                link.getName(),
+                link.toBuilder().clearFenced().setStandby(resume.getStandby()).setHighestOffset(resume.getHighestOffset()).build());
+        resume.getTopicsList()
+                .forEach(topic -> attach(topic.toBuilder()
+                        .setAttachments(topic.getAttachments() + 1)
+                        .build()));
         return Optional.empty();
     }
 
@@ -187,26 +290,34 @@ public final class LinkTable {
         }
         for (StoredLinkedTopic next : wanted) {
             StoredLinkedTopic known = topics.get(next.getTopic());
-            if (known == null || known.getGroupId() != next.getGroupId()) {
-                return refused("topic \"" + next.getTopic() + "\" was deleted meanwhile");
+            if (known == null || !isCurrent(next)) {
+                return refused("topic \"" + next.getTopic() + "\" was deleted or fenced meanwhile");
             }
             if (isCopied(known)
                     && !isCopied(next)
-                    && next.getEndOffsetsCount() != partitionCounts.applyAsInt(next.getTopic())) {
+                    && next.getEndOffsetsCount() != groupIds.apply(next.getTopic()).size()) {
                 return refused("topic \"" + next.getTopic() + "\" has got further partitions meanwhile");
             }
         }
         wanted.forEach(next -> topics.merge(next.getTopic(), next, LinkTable::later));
         links.computeIfPresent(
-                promotedLink, (name, link) -> link.toBuilder().setPromoted(true).build());
+                promotedLink, (name, link) -> link.toBuilder().setPromoted(true).clearFenced().build());
         return Optional.empty();
     }
 
     /** The first promotion decides the ends. */
     private static StoredLinkedTopic later(StoredLinkedTopic known, StoredLinkedTopic next) {
-        return known.toBuilder()
+        if (!isCopied(known)) {
+            return next.getStageValue() > known.getStageValue()
+                    ? known.toBuilder()
+                            .setStage(next.getStage())
+                            .addAllRecordsEnds(next.getRecordsEndsList())
+                            .build()
+                    : known;
+        }
+        return next.toBuilder()
                 .setStageValue(Math.max(known.getStageValue(), next.getStageValue()))
-                .addAllEndOffsets(isCopied(known) ? next.getEndOffsetsList() : List.of())
+                .setCopiedUntilMs(Math.max(known.getCopiedUntilMs(), next.getCopiedUntilMs()))
                 .setCompleteMs(Math.max(known.getCompleteMs(), next.getCompleteMs()))
                 .setMayLackTombstones(known.getMayLackTombstones() || next.getMayLackTombstones())
                 .build();
@@ -217,6 +328,7 @@ public final class LinkTable {
         StoredLink link = links.get(topic.getLink());
         return link == null
                         || link.getPromoted()
+                        || link.getFenced()
                         || link.getFinishedTopicsList().contains(topic.getTopic())
                 ? refused("link \"" + topic.getLink() + "\" does not copy topic \"" + topic.getTopic() + "\" any more")
                 : Optional.empty();
@@ -225,7 +337,7 @@ public final class LinkTable {
     /** Empty if the link may alter this topic. After the promotion, the topic's owner decides. */
     public Optional<Refusal> whyNotAltered(StoredLinkedTopic topic) {
         return topic(topic.getTopic())
-                        .filter(known -> known.getGroupId() == topic.getGroupId() && isCopied(known))
+                        .filter(known -> isCurrent(topic) && isCopied(known))
                         .isPresent()
                 ? Optional.empty()
                 : refused("topic \"" + topic.getTopic() + "\" was promoted or deleted meanwhile");

@@ -79,7 +79,7 @@ public final class MetadataStateMachine implements StateMachine {
     private StoredArchive archive = StoredArchive.getDefaultInstance();
     private final Restores restores = new Restores();
     private final QueueCatalog queues = new QueueCatalog(this::groupIdsOf, this::nameOf, () -> access.namespaces());
-    private final LinkTable links = new LinkTable(topic -> groupIdsOf(topic).size());
+    private final LinkTable links = new LinkTable(this::groupIdsOf);
     private long appliedTerm;
     private long nextGroupId = 1;
     private int partitions;

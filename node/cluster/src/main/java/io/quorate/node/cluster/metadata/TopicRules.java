@@ -24,11 +24,15 @@ import java.util.Optional;
  */
 record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
     Outcome create(Change.CreateTopic create, List<Integer> earlierPartitionCounts) {
+        return create(create, earlierPartitionCounts, registry.links().whyReserved(create.topic()));
+    }
+
+    private Outcome create(Change.CreateTopic create, List<Integer> earlierPartitionCounts, Optional<Refusal> reserved) {
         if (registry.topics().containsKey(create.topic())) {
             return new Outcome.Refused(topicExists(create.topic()));
         }
-        Optional<Refusal> refusal = limits.tooManyToCreate(
-                        create.topic(), create.placements().size())
+        Optional<Refusal> refusal = reserved.or(() -> limits.tooManyToCreate(
+                        create.topic(), create.placements().size()))
                 .or(() -> limits.tooFewNodes(create.replicationFactor()))
                 .or(() -> limits.tooLong(TopicSettings.DEFAULT, create.settings()))
                 .or(() -> registry.shares()
@@ -84,7 +88,7 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
         Outcome outcome = change.linked()
                 .whyNotAttached(links)
                 .<Outcome>map(Outcome.Refused::new)
-                .orElseGet(() -> create((Change.CreateTopic) change.change(), List.of()));
+                .orElseGet(() -> create((Change.CreateTopic) change.change(), List.of(), Optional.empty()));
         if (outcome instanceof Outcome.TopicChanged created) {
             change.linked().attach(links, created.topic().firstGroupId());
         }

@@ -24,6 +24,10 @@ public final class LinkActions {
         return audited("PromoteLink", link, dryRun);
     }
 
+    public static Action reverse(String link, boolean dryRun) {
+        return audited("ReverseLink", link, dryRun);
+    }
+
     public static Action delete(String link) {
         return audited("DeleteLink", link, false);
     }

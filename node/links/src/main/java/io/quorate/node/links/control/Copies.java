@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.internal.v1.CopyReport;
 import io.quorate.internal.v1.CopyReportRequest;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -94,7 +95,8 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
                     return new Copy(
                             new Partition(topic.getTopic(), number),
                             groupId,
-                            Optional.ofNullable(reports.get(groupId)));
+                            Optional.ofNullable(reports.get(groupId))
+                                    .filter(report -> report.number() == LinkTable.numberOf(topic)));
                 })
                 .toList();
     }

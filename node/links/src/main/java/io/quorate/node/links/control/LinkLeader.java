@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import java.util.TreeMap;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -45,8 +46,8 @@ public final class LinkLeader {
     private final Tombstones tombstones;
     private final long sinceMillis;
 
-    /** The answer to the promotion that is under way, if any. */
-    private Optional<Consumer<Result<PromoteLinkResponse>>> promoting = Optional.empty();
+    /** The answers to the promotions that are under way, by whether they are forced. A forced one must not wait for a source. */
+    private final Map<Boolean, Consumer<Result<PromoteLinkResponse>>> promoting = new TreeMap<>();
 
     private boolean isFinishing;
     private boolean isStoringGroups;
@@ -70,14 +71,17 @@ public final class LinkLeader {
     }
 
     public void start() {
-        new Rounds(this).begin();
+        if (!isFenced()) {
+            new Rounds(this).begin();
+        }
     }
 
     public void stop() {
         isStopped = true;
         node.warnings().clear(subject());
-        endPromotion(new Result.Refused<>(
-                Refusal.of(Reason.LEADERSHIP_LOST, "the metadata has another leader now; repeat the promotion")));
+        Refusal lost = Refusal.of(
+                Reason.LEADERSHIP_LOST, "the link has changed, or the metadata has another leader; repeat the promotion");
+        List.copyOf(promoting.keySet()).forEach(isForced -> endPromotion(isForced, new Result.Refused<>(lost)));
     }
 
     public LinkDescription describe() {
@@ -85,20 +89,17 @@ public final class LinkLeader {
     }
 
     public void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
-        if (promoting.isPresent()) {
+        if (promoting.putIfAbsent(request.getForce(), answer) != null) {
             answer.accept(new Result.Refused<>(
                     Refusal.of(Reason.OVERLOADED, "another promotion of this link is being checked")
                             .retryAfter(RETRY_MILLIS)));
             return;
         }
-        promoting = Optional.of(answer);
-        new Promotion(this, request, this::endPromotion).start();
+        new Promotion(this, request, result -> endPromotion(request.getForce(), result)).start();
     }
 
-    private void endPromotion(Result<PromoteLinkResponse> result) {
-        Optional<Consumer<Result<PromoteLinkResponse>>> answer = promoting;
-        promoting = Optional.empty();
-        answer.ifPresent(waiting -> waiting.accept(result));
+    private void endPromotion(boolean isForced, Result<PromoteLinkResponse> result) {
+        Optional.ofNullable(promoting.remove(isForced)).ifPresent(waiting -> waiting.accept(result));
     }
 
     /** Ends the promotions whose partitions all take appends. It needs no source. Call it several times a second. */
@@ -115,10 +116,18 @@ public final class LinkLeader {
                                 .allMatch(copy -> copy.report()
                                         .filter(PartitionReport::isReleased)
                                         .isPresent()))
-                        .map(topic ->
-                                topic.toBuilder().setStage(Stage.STAGE_PROMOTED).build())
+                        .map(topic -> finished(topic, copies))
                         .toList(),
                 result -> isFinishing = false));
+    }
+
+    /** A forced promotion is decided while the copy may still go on, so only its release tells where that has ended. */
+    private static StoredLinkedTopic finished(StoredLinkedTopic topic, Copies copies) {
+        StoredLinkedTopic.Builder finished = topic.toBuilder().setStage(Stage.STAGE_PROMOTED);
+        copies.of(topic).stream()
+                .limit(topic.getEndOffsetsCount())
+                .forEach(copy -> finished.addRecordsEnds(copy.report().orElseThrow().recordsEnd()));
+        return finished.build();
     }
 
     /** Keeps the warning in the cluster's status current. */
@@ -129,7 +138,9 @@ public final class LinkLeader {
         boolean isCopying =
                 states.contains(LinkedTopic.State.STATE_COPYING) || states.contains(LinkedTopic.State.STATE_FOLLOWING);
         String why = "";
-        if (states.contains(LinkedTopic.State.STATE_HALTED)) {
+        if (now.getFenced()) {
+            why = "has fenced its topics for a reversal that is not finished";
+        } else if (states.contains(LinkedTopic.State.STATE_HALTED)) {
             why = "has halted topics";
         } else if (isCopying && node.time().millis() - Math.max(sinceMillis, now.getCopiedUntilMs()) > BEHIND_MILLIS) {
             why = "is more than a minute behind its source";
@@ -179,7 +190,7 @@ public final class LinkLeader {
         return stamps.get();
     }
 
-    private StoredLink link() {
+    StoredLink link() {
         return node.registry().links().find(created.getName()) instanceof Result.Ok<StoredLink> found
                 ? found.value()
                 : created;
@@ -203,6 +214,10 @@ public final class LinkLeader {
 
     void askCopies(Consumer<Copies> then) {
         Copies.ask(node, created.getName(), noting(copies -> status.onCopies(copies, copiedTopics()), then));
+    }
+
+    boolean isFenced() {
+        return link().getFenced();
     }
 
     boolean isPromoted() {

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import java.util.ArrayList;
+import io.quorate.node.links.source.SourceCalls.Partition;
+import java.util.TreeMap;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredLinkedTopic.Stage;
@@ -25,7 +28,16 @@ final class LinkStatus {
 
     private static final long RATE_MILLIS = 5_000;
 
+    /** The registry learns the time of a topic this often. */
+    private static final long STORED_MILLIS = 60_000;
+
+    /** The registry learns the ends of a source that is this far ahead. It is far less than a forced promotion skips. */
+    private static final long STORED_OFFSETS = 1_000_000;
+
     private final NodeContext node;
+
+    /** The highest end that each partition has had at the source. A source that fails hides its ends one after the other. */
+    private final Map<Partition, Long> highestEnds = new TreeMap<>();
 
     private Optional<SourceState> source = Optional.empty();
     private Optional<String> sourceTrouble = Optional.empty();
@@ -33,6 +45,10 @@ final class LinkStatus {
     private List<String> groupTroubles = List.of();
     private List<String> awaited = List.of();
     private Copies copies;
+
+    /** By group id: since when a partition's leader has not reported. */
+    private Map<Long, Long> silentSinceMillis = Map.of();
+
     private int groups;
     private long untilMillis;
 
@@ -56,8 +72,55 @@ final class LinkStatus {
 
     void onSource(Result<SourceState> result) {
         sourceTrouble = Optional.empty();
-        result.ifOkOrElse(
-                read -> source = Optional.of(read), refusal -> sourceTrouble = Optional.of(refusal.message()));
+        result.ifOkOrElse(this::onRead, refusal -> sourceTrouble = Optional.of(refusal.message()));
+    }
+
+    private void onRead(SourceState read) {
+        source = Optional.of(read);
+        highestEnds.keySet().removeIf(partition -> !node.registry().links().isLinked(partition.topic()));
+        read.ends().keySet().forEach(partition -> read.knownEnds(partition)
+                .ifPresent(ends -> highestEnds.merge(partition, ends.highWatermark(), Math::max)));
+    }
+
+    /** The highest end that the source is known to have had, also to earlier leaders. */
+    long highestEnd(StoredLinkedTopic topic, Partition partition) {
+        return Math.max(storedEnd(topic, partition.number()), highestEnds.getOrDefault(partition, 0L));
+    }
+
+    private static long storedEnd(StoredLinkedTopic topic, int number) {
+        return Math.max(
+                number < topic.getSourceEndsCount() ? topic.getSourceEnds(number) : 0,
+                number < topic.getJoinsCount() ? topic.getJoins(number).getNextOffset() : 0);
+    }
+
+    /** The latest time for which the topic is known to be complete, also to earlier leaders; 0 if there is none. */
+    long copiedUntil(StoredLinkedTopic topic) {
+        return Math.max(topic.getCopiedUntilMs(), complete.contains(topic.getGroupId()) ? untilMillis : 0);
+    }
+
+    /** Returns the records that the registry must learn. The leader that forces a promotion may never have reached the source. */
+    List<StoredLinkedTopic> toStore(List<StoredLinkedTopic> copied) {
+        List<StoredLinkedTopic> changed = new ArrayList<>();
+        for (StoredLinkedTopic topic : copied) {
+            StoredLinkedTopic.Builder next = topic.toBuilder();
+            if (copiedUntil(topic) - topic.getCopiedUntilMs() >= STORED_MILLIS) {
+                next.setCopiedUntilMs(copiedUntil(topic));
+            }
+            List<Copies.Copy> own = copies.of(topic);
+            if (own.stream().anyMatch(copy -> isFarBehind(topic, copy))) {
+                next.clearSourceEnds();
+                own.forEach(copy -> next.addSourceEnds(highestEnd(topic, copy.partition())));
+            }
+            if (!next.build().equals(topic)) {
+                changed.add(next.build());
+            }
+        }
+        return changed;
+    }
+
+    private boolean isFarBehind(StoredLinkedTopic topic, Copies.Copy copy) {
+        long lasting = Math.max(copy.nextOffset(), storedEnd(topic, copy.partition().number()));
+        return highestEnd(topic, copy.partition()) - lasting >= STORED_OFFSETS;
     }
 
     void onSynced(Result<Map<String, String>> result) {
@@ -68,6 +131,12 @@ final class LinkStatus {
     void onCopies(Copies reported, List<StoredLinkedTopic> copied) {
         copies = reported;
         long nowMillis = node.time().millis();
+        Map<Long, Long> silent = new TreeMap<>();
+        copied.stream()
+                .flatMap(topic -> reported.of(topic).stream())
+                .filter(copy -> copy.report().isEmpty())
+                .forEach(copy -> silent.put(copy.groupId(), silentSinceMillis.getOrDefault(copy.groupId(), nowMillis)));
+        silentSinceMillis = silent;
         long passedMillis = nowMillis - sampledMillis;
         if (passedMillis >= RATE_MILLIS && source.isPresent()) {
             long behind = behind(copied);
@@ -129,6 +198,9 @@ final class LinkStatus {
 
     LinkDescription describe(StoredLink link, List<StoredLinkedTopic> topics) {
         Sentences troubles = new Sentences();
+        if (link.getFenced()) {
+            troubles.add("a reversal has fenced the topics; repeat its command to finish it");
+        }
         sourceTrouble.ifPresent(troubles::add);
         Stream.of(problems, groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
         List<StoredLinkedTopic> copied =
@@ -140,11 +212,19 @@ final class LinkStatus {
                 .setSelection(link.getSelection())
                 .setMaxBytesPerSecond(link.getMaxBytesPerSecond())
                 .setStandby(link.getStandby())
+                .setClusterId(node.settings().clusterId())
+                .setPromoted(link.getPromoted())
+                .setFenced(link.getFenced())
                 .setCopiedUntilMs(untilMillis)
                 .setOffsetsBehind(behind)
                 .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)
                 .setGroups(groups);
-        topics.forEach(topic -> description.addTopics(describe(topic, troubles)));
+        topics.forEach(topic -> description.addTopics(link.getFenced()
+                ? LinkedTopic.newBuilder()
+                        .setName(topic.getTopic())
+                        .setState(LinkedTopic.State.STATE_FENCED)
+                        .build()
+                : describe(topic, troubles)));
         return description.addAllTroubles(troubles.toList()).build();
     }
 
@@ -161,16 +241,20 @@ final class LinkStatus {
                         .addPartitionsBuilder()
                         .setNextOffset(copy.nextOffset())
                         .setSourceNextOffset(sourceEnd);
-                copy.trouble().ifPresent(why -> troubles.add(copy.partition(), why));
+                troubleOf(copy).ifPresent(why -> troubles.add(copy.partition(), why));
                 copy.report()
                         .filter(report -> report.missedOffsets() > 0)
                         .ifPresent(any -> troubles.add(copy.partition(), MISSED));
             } else if (number < topic.getEndOffsetsCount()) {
+                long recordsEnd = number < topic.getRecordsEndsCount() ? topic.getRecordsEnds(number) : 0;
                 described
                         .addPartitionsBuilder()
                         .setNextOffset(topic.getEndOffsets(number))
+                        .setRecordsEnd(recordsEnd)
                         .setSourceNextOffset(sourceEnd);
-                if (sourceEnd > topic.getEndOffsets(number)) {
+                if (topic.getForced() && topic.getStage() == Stage.STAGE_PROMOTED && sourceEnd > recordsEnd) {
+                    troubles.add(copy.partition(), "the source has offsets that the forced promotion has left behind");
+                } else if (sourceEnd > topic.getEndOffsets(number)) {
                     troubles.add(
                             copy.partition(),
                             "the source has got records after the promotion, which are not copied; find their producer, and move it");
@@ -180,7 +264,18 @@ final class LinkStatus {
         if (LinkTable.isCopied(topic) && topic.getMayLackTombstones()) {
             troubles.add(Tombstones.warning(topic) + "; `quorate link verify` tells");
         }
-        return described.build();
+        return described
+                .setPromotedMs(LinkTable.isCopied(topic) ? 0 : topic.getCompleteMs())
+                .setForced(topic.getForced())
+                .setMayDiffer(topic.getMayDiffer())
+                .build();
+    }
+
+    /** A new partition has no leader for a moment, which is no trouble. */
+    private Optional<String> troubleOf(Copies.Copy copy) {
+        long nowMillis = node.time().millis();
+        long silentMillis = nowMillis - silentSinceMillis.getOrDefault(copy.groupId(), nowMillis);
+        return copy.trouble().filter(any -> copy.report().isPresent() || silentMillis >= NOTED_WAIT_MILLIS);
     }
 
     /** A topic counts as following only if the time holds for it. */

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 /**
  * One attempt to promote topics. It reads the source twice, and demands that nothing has moved, that nothing is open, and that
  * the copy has it all. It then stores the groups, and one entry of the registry decides. The leaders of the partitions do the
- * rest; see {@link io.quorate.node.links.copy.Releases}. Event loop only.
+ * rest; see {@link io.quorate.node.links.copy.Releases}. A forced promotion has only that entry; see {@link Force}. Event loop only.
  */
 final class Promotion {
     /** The source must stand still for this long. */
@@ -39,6 +39,7 @@ final class Promotion {
     private final Set<String> asked;
 
     private final Sentences obstacles = new Sentences();
+    private List<String> risks = List.of();
 
     Promotion(LinkLeader leader, PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
         this.leader = leader;
@@ -51,6 +52,17 @@ final class Promotion {
     void start() {
         if (isDecided()) {
             respond();
+            return;
+        }
+        if (leader.isFenced() && !(request.getForce() && asked.isEmpty())) {
+            answer.accept(new Result.Refused<>(Refusal.of(
+                    Reason.CHANGE_REFUSED,
+                    "a reversal has fenced link \"" + request.getLink() + "\", so the other cluster may take writes;"
+                            + " finish the reversal, or force the promotion of all topics if that cluster is lost")));
+            return;
+        }
+        if (request.getForce()) {
+            leader.askCopies(this::force);
             return;
         }
         leader.sync(synced -> synced.orRefuse(answer, problems -> {
@@ -103,12 +115,42 @@ final class Promotion {
                         .with("topic", topic));
     }
 
+    private void force(Copies copies) {
+        if (whyUnknown().isPresent()) {
+            answer.accept(new Result.Refused<>(whyUnknown().orElseThrow()));
+            return;
+        }
+        Force force = new Force(
+                leader.link(), leader.status(), copies, request.getSkipOffsets() > 0 ? request.getSkipOffsets() : Force.DEFAULT_SKIP);
+        List<StoredLinkedTopic> open = open();
+        List<StoredLinkedTopic> promoted = open.stream()
+                .map(topic -> decided(force.promoted(topic, obstacles), copies.isHalted(topic) || leader.isFenced()))
+                .toList();
+        risks = leader.isFenced()
+                ? List.of("a reversal has fenced this cluster, and the other one may have taken writes since;"
+                        + " their records are missing here")
+                : force.risks(open);
+        if (!obstacles.isEmpty() || request.getDryRun()) {
+            respond();
+        } else {
+            leader.advance(promoted, asked.isEmpty(), result -> result.orRefuse(answer, decided -> respond()));
+        }
+    }
+
+    private StoredLinkedTopic decided(StoredLinkedTopic.Builder topic, boolean mayDiffer) {
+        return topic.setStage(Stage.STAGE_PROMOTING)
+                .setCompleteMs(leader.node().time().millis())
+                .setMayDiffer(mayDiffer || topic.getMayLackTombstones())
+                .build();
+    }
+
     private void decide(SourceState first, SourceState second, Copies copies) {
         List<StoredLinkedTopic> open = open();
         List<StoredLinkedTopic> promoted = open.stream()
                 .map(topic -> promoted(topic, first, second, copies))
                 .toList();
         checkGroups(open, first, second);
+        checkFence(open);
         if (!obstacles.isEmpty() || request.getDryRun()) {
             respond();
             return;
@@ -141,7 +183,7 @@ final class Promotion {
         if (checked.getMayLackTombstones() && !request.getAcceptDifferences()) {
             obstacles.add(Tombstones.warning(topic) + IF_ACCEPTED);
         }
-        StoredLinkedTopic.Builder promoted = checked.toBuilder().setStage(Stage.STAGE_PROMOTING);
+        StoredLinkedTopic.Builder promoted = checked.toBuilder();
         for (Copies.Copy copy : own) {
             Optional<Ends> ends = second.knownEnds(copy.partition()).filter(any -> !isGone);
             whyNotStill(copy, isGone, first, second)
@@ -151,7 +193,15 @@ final class Promotion {
             promoted.addEndOffsets(
                     Math.max(copy.nextOffset(), ends.map(Ends::highWatermark).orElse(0L)));
         }
-        return promoted.build();
+        return decided(promoted, copies.isHalted(topic));
+    }
+
+    /** The source may have got a topic since its fence. It would go on to take writes in that one. */
+    private void checkFence(List<StoredLinkedTopic> open) {
+        Set<String> fenced = new TreeSet<>(request.getFence().getTopicsList());
+        open.stream()
+                .filter(topic -> request.hasFence() && !fenced.contains(topic.getTopic()))
+                .forEach(topic -> obstacles.add("topic \"" + topic.getTopic() + "\" is not fenced at the source yet"));
     }
 
     private static Optional<String> whyNotStill(
@@ -213,6 +263,7 @@ final class Promotion {
         answer.accept(new Result.Ok<>(PromoteLinkResponse.newBuilder()
                 .addAllTopics(named.stream().map(StoredLinkedTopic::getTopic).toList())
                 .addAllObstacles(obstacles.toList())
+                .addAllRisks(risks)
                 .setDone(obstacles.isEmpty()
                         && isDecided()
                         && named.stream().allMatch(topic -> topic.getStage() == Stage.STAGE_PROMOTED))

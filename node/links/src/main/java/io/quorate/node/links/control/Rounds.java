@@ -92,10 +92,10 @@ final class Rounds {
             } else if (millisSince(readNanos) < REREAD_MILLIS) {
                 leader.after(Math.max(POLL_MILLIS, millisSince(readNanos) / 4), () -> await(round, source, readNanos));
             } else {
-                syncIfDue(() -> leader.readSource(later -> await(
+                remember(() -> syncIfDue(() -> leader.readSource(later -> await(
                         round,
                         later instanceof Result.Ok<SourceState> read ? source.upTo(read.value()) : source,
-                        nowNanos())));
+                        nowNanos()))));
             }
         });
     }
@@ -142,7 +142,11 @@ final class Rounds {
     }
 
     private void end(long startNanos) {
-        leader.after(Math.max(POLL_MILLIS, ROUND_MILLIS - millisSince(startNanos)), this::begin);
+        remember(() -> leader.after(Math.max(POLL_MILLIS, ROUND_MILLIS - millisSince(startNanos)), this::begin));
+    }
+
+    private void remember(Runnable then) {
+        leader.advance(status.toStore(leader.copiedTopics()), result -> then.run());
     }
 
     private long nowNanos() {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.Result;
@@ -59,9 +60,12 @@ public final class LinkCopier {
 
     /** Call it several times a second, with the partitions to copy. That also ends their pauses. */
     public void follow(Map<GroupName, StoredLinkedTopic> led) {
-        partitions.values().removeIf(each -> !led.containsKey(each.name()));
+        partitions.values().removeIf(each -> {
+            StoredLinkedTopic topic = led.get(each.name());
+            return topic == null || LinkTable.numberOf(topic) != each.number();
+        });
         led.forEach((name, topic) -> partitions.computeIfAbsent(
-                name.groupId(), first -> new PartitionCopier(node, name, topic, source, wake)));
+                name.groupId(), first -> new PartitionCopier(node, name, topic, link.getFenced(), source, wake)));
         wake();
     }
 

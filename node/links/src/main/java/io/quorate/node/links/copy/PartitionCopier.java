@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
+import io.quorate.node.api.Freshness;
+import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -38,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The two checks hold for one leader epoch of the source and one connection, because a fetch is refused after either has
- * changed. The {@link LinkCopier} makes the calls, for many partitions at once. Event loop only.
+ * changed. The {@link LinkCopier} makes the calls, for many partitions at once. A partition of a fenced link only looks at
+ * its log. Event loop only.
  */
 final class PartitionCopier {
     private static final long SHORT_PAUSE_MILLIS = 100;
@@ -62,6 +67,7 @@ final class PartitionCopier {
     private final NodeContext node;
     private final GroupName name;
     private final StoredLinkedTopic topic;
+    private final boolean isFenced;
     private final Source source;
     private final Runnable onIdle;
 
@@ -79,10 +85,11 @@ final class PartitionCopier {
     private OptionalLong stalledSinceNanos = OptionalLong.empty();
 
     /** @param onIdle runs whenever a step has ended */
-    PartitionCopier(NodeContext node, GroupName name, StoredLinkedTopic topic, Source source, Runnable onIdle) {
+    PartitionCopier(NodeContext node, GroupName name, StoredLinkedTopic topic, boolean isFenced, Source source, Runnable onIdle) {
         this.node = node;
         this.name = name;
         this.topic = topic;
+        this.isFenced = isFenced;
         this.source = source;
         this.onIdle = onIdle;
         this.pausedUntilNanos = node.loop().clock().nanoTime();
@@ -90,6 +97,10 @@ final class PartitionCopier {
 
     GroupName name() {
         return name;
+    }
+
+    long number() {
+        return LinkTable.numberOf(topic);
     }
 
     Partition partition() {
@@ -124,8 +135,10 @@ final class PartitionCopier {
                 .filter(known -> known.generation() > 0)
                 .map(known -> new PartitionReport(
                         name.groupId(),
+                        number(),
                         known.generation(),
                         known.nextOffset(),
+                        known.state().recordsEnd(),
                         false,
                         isChecked && trouble.isEmpty(),
                         known.state().missedOffsets(),
@@ -137,15 +150,32 @@ final class PartitionCopier {
 
     void look() {
         begin();
-        step(new LinkStep.Follow(topic.getGroupId(), topic.getSourceTopicId()), () -> {
+        StoredLinkedTopic.Join join = name.partition() < topic.getJoinsCount()
+                ? topic.getJoins(name.partition())
+                : StoredLinkedTopic.Join.getDefaultInstance();
+        step(new LinkStep.Follow(number(), topic.getSourceTopicId(), join.getRecordsEnd(), join.getNextOffset()), () -> {
             LinkState state = progress.state();
             if (state.isReleased() || !state.halt().isEmpty()) {
                 end(state.isReleased() ? "it was promoted before a recovery or a restore" : state.halt());
+            } else if (isFenced) {
+                node.partitions()
+                        .tail(
+                                name,
+                                Freshness.of(ReadConsistency.LEADER),
+                                tail -> tail.ifOkOrElse(this::onFenced, this::onOwnRefusal));
             } else {
                 goTo(isChecked ? Phase.READY : Phase.UNPLACED);
             }
         });
     }
+
+    /** A transaction that was open at the fence may still commit its records. */
+    private void onFenced(Marks marks) {
+        isChecked = marks.stableOffset() == marks.highWatermark();
+        trouble = isChecked ? "" : "a transaction is open at the source; let its producer finish, or abort it there";
+        pause(isChecked ? PAUSE_MILLIS : SHORT_PAUSE_MILLIS);
+    }
+
 
     private void step(LinkStep step, Runnable then) {
         node.partitions()
@@ -286,7 +316,7 @@ final class PartitionCopier {
             trim(startOffset);
             return;
         }
-        LinkStep copy = new LinkStep.Copy(topic.getGroupId(), progress.nextOffset(), fetched.pieces());
+        LinkStep copy = new LinkStep.Copy(number(), progress.nextOffset(), fetched.pieces());
         node.partitions().link(name, copy, result -> {
             onFreed.run();
             result.ifOkOrElse(
@@ -305,7 +335,7 @@ final class PartitionCopier {
             goTo(isChecked ? Phase.READY : Phase.NEW);
         };
         if (startOffset > progress.startOffset()) {
-            step(new LinkStep.Trim(topic.getGroupId(), startOffset), goOn);
+            step(new LinkStep.Trim(number(), startOffset), goOn);
         } else {
             goOn.run();
         }
@@ -364,7 +394,7 @@ final class PartitionCopier {
 
     private void halt(String why) {
         isChecked = false;
-        step(new LinkStep.Halt(topic.getGroupId(), why), () -> end(why));
+        step(new LinkStep.Halt(number(), why), () -> end(why));
     }
 
     private void end(String why) {

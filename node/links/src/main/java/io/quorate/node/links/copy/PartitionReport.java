@@ -12,8 +12,10 @@ import java.util.List;
  */
 public record PartitionReport(
         long groupId,
+        long number,
         long generation,
         long nextOffset,
+        long recordsEnd,
         boolean isReleased,
         boolean isChecked,
         long missedOffsets,
@@ -30,6 +32,8 @@ public record PartitionReport(
             }
             report.addPartitionsBuilder()
                     .setGroupId(each.groupId)
+                    .setNumber(each.number)
+                    .setRecordsEnd(each.recordsEnd)
                     .setGeneration(each.generation)
                     .setNextOffset(each.nextOffset)
                     .setReleased(each.isReleased)
@@ -45,8 +49,10 @@ public record PartitionReport(
         return report.getPartitionsList().stream()
                 .map(each -> new PartitionReport(
                         each.getGroupId(),
+                        each.getNumber(),
                         each.getGeneration(),
                         each.getNextOffset(),
+                        each.getRecordsEnd(),
                         each.getReleased(),
                         each.getChecked(),
                         each.getMissedOffsets(),

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
+import java.util.function.Consumer;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.Partitions;
@@ -20,8 +22,11 @@ import java.util.function.Predicate;
 public final class Releases {
     private final Partitions partitions;
 
-    /** Each is empty while its step is under way. */
-    private final Map<GroupName, Optional<LinkProgress>> begun = new LinkedHashMap<>();
+    /** A partition in one attachment to a link. */
+    private record Attached(GroupName name, long number) {}
+
+    /** Each is empty while its steps are under way. */
+    private final Map<Attached, Optional<LinkProgress>> begun = new LinkedHashMap<>();
 
     public Releases(Partitions partitions) {
         this.partitions = partitions;
@@ -29,23 +34,50 @@ public final class Releases {
 
     /** Call it at intervals, with the partitions whose promotion is decided. */
     public void follow(Map<GroupName, StoredLinkedTopic> led) {
-        begun.keySet().retainAll(led.keySet());
+        begun.keySet().removeIf(each -> {
+            StoredLinkedTopic topic = led.get(each.name());
+            return topic == null || LinkTable.numberOf(topic) != each.number();
+        });
         led.forEach((name, topic) -> {
-            if (begun.putIfAbsent(name, Optional.empty()) == null) {
-                partitions.link(
-                        name,
-                        new LinkStep.Release(topic.getGroupId(), topic.getEndOffsets(name.partition())),
-                        result -> result.ifOkOrElse(
-                                progress -> begun.replace(name, Optional.of(progress)), refusal -> begun.remove(name)));
+            Attached attached = new Attached(name, LinkTable.numberOf(topic));
+            if (begun.putIfAbsent(attached, Optional.empty()) == null) {
+                release(attached, topic);
             }
         });
     }
 
+    private void release(Attached attached, StoredLinkedTopic topic) {
+        Runnable release = () -> step(
+                attached,
+                new LinkStep.Release(attached.number(), topic.getEndOffsets(attached.name().partition())),
+                progress -> begun.replace(attached, Optional.of(progress)));
+        if (topic.getAttachments() == 0) {
+            release.run();
+        } else {
+            // A recovery may have taken the log back to an earlier attachment.
+            step(attached, new LinkStep.Follow(attached.number(), ""), progress -> release.run());
+        }
+    }
+
+    private void step(Attached attached, LinkStep step, Consumer<LinkProgress> then) {
+        partitions.link(attached.name(), step, result -> result.ifOkOrElse(then, refusal -> begun.remove(attached)));
+    }
+
     public List<PartitionReport> reports(Predicate<String> isWantedTopic) {
         List<PartitionReport> reports = new ArrayList<>();
-        begun.forEach((name, released) -> released.filter(any -> isWantedTopic.test(name.topic()))
+        begun.forEach((each, released) -> released.filter(
+                        any -> isWantedTopic.test(each.name().topic()))
                 .ifPresent(progress -> reports.add(new PartitionReport(
-                        name.groupId(), progress.generation(), progress.nextOffset(), true, false, 0, false, ""))));
+                        each.name().groupId(),
+                        each.number(),
+                        progress.generation(),
+                        progress.nextOffset(),
+                        progress.state().recordsEnd(),
+                        true,
+                        false,
+                        0,
+                        false,
+                        ""))));
         return reports;
     }
 }

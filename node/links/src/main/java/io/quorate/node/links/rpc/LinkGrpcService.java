@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.rpc;
 
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.links.service.LinkApi;
 import io.quorate.node.protocol.rpc.Answers;
@@ -46,6 +48,11 @@ final class LinkGrpcService extends LinkServiceGrpc.LinkServiceImplBase {
     @Override
     public void promoteLink(PromoteLinkRequest request, StreamObserver<PromoteLinkResponse> client) {
         Answers.serve(client, LinkApi.class, links -> links.promote(request, Answers.to(client, state -> state)));
+    }
+
+    @Override
+    public void reverseLink(ReverseLinkRequest request, StreamObserver<ReverseLinkResponse> client) {
+        Answers.serve(client, LinkApi.class, links -> links.reverse(request, Answers.to(client, state -> state)));
     }
 
     @Override

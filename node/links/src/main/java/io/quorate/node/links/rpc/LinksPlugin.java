@@ -49,6 +49,10 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                         LinkServiceGrpc.getPromoteLinkMethod(),
                         request -> LinkActions.promote(request.getLink(), request.getDryRun()))
                 .post("/v1/links/{link}/promote", "Promote the topics of a link");
+        calls.add(
+                        LinkServiceGrpc.getReverseLinkMethod(),
+                        request -> LinkActions.reverse(request.getLink().getName(), request.getDryRun()))
+                .post("/v1/link-reversals", "Turn the source of a link into its copy");
         calls.add(LinkServiceGrpc.getDeleteLinkMethod(), request -> LinkActions.delete(request.getLink()))
                 .delete("/v1/links/{link}", "Delete a link");
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.service;
 
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.access.ServiceApi;
@@ -23,6 +25,8 @@ public interface LinkApi extends ServiceApi<LinkApi> {
     void list(Consumer<Result<List<LinkDescription>>> answer);
 
     void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer);
+
+    void reverse(ReverseLinkRequest request, Consumer<Result<ReverseLinkResponse>> answer);
 
     /** Answers whether the link has existed. */
     void delete(DeleteLinkRequest request, Consumer<Result<Boolean>> answer);

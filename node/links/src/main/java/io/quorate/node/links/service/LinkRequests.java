@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.service;
 
+import java.util.function.BiConsumer;
+import io.quorate.node.links.control.Reversal;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
+import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.node.api.Refusal;
@@ -39,7 +44,7 @@ final class LinkRequests implements LinkApi {
     private final LinkSources sources;
     private final Function<String, Result<LinkLeader>> leaders;
 
-    /** A plan has a thread and connections of its own, so there is one at a time. */
+    /** A plan or a reversal has a thread and connections of its own, so there is one at a time. */
     private boolean isPlanning;
 
     LinkRequests(NodeContext node, LinkSources sources, Function<String, Result<LinkLeader>> leaders) {
@@ -90,14 +95,18 @@ final class LinkRequests implements LinkApi {
     }
 
     private void plan(StoredLink link, Consumer<Result<CreateLinkResponse>> answer) {
+        withSource(link.getName(), answer, (source, done) -> new LinkPlan(node, source, link).make(done));
+    }
+
+    private <T> void withSource(String name, Consumer<Result<T>> answer, BiConsumer<Source, Consumer<Result<T>>> work) {
         if (isPlanning) {
-            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned")
+            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned or reversed")
                     .retryAfter(RETRY_MILLIS)));
             return;
         }
         isPlanning = true;
-        Source source = new Source(link.getName(), sources, node.loop());
-        new LinkPlan(node, source, link).make(result -> {
+        Source source = new Source(name, sources, node.loop());
+        work.accept(source, result -> {
             isPlanning = false;
             source.close();
             answer.accept(result);
@@ -152,8 +161,39 @@ final class LinkRequests implements LinkApi {
 
     @Override
     public void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
+        if (request.getSkipOffsets() < 0 || (request.getSkipOffsets() > 0 && !request.getForce())) {
+            answer.accept(new Result.Refused<>(invalid(
+                            "skip_offsets",
+                            "skip_offsets is " + request.getSkipOffsets() + "; it needs force, and must not be negative")
+                    .orElseThrow()));
+            return;
+        }
         whenLeading(answer, () -> leaders.apply(request.getLink())
                 .orRefuse(answer, leader -> leader.promote(request, answer)));
+    }
+
+    @Override
+    public void reverse(ReverseLinkRequest request, Consumer<Result<ReverseLinkResponse>> answer) {
+        LinkDescription link = request.getLink();
+        whyInvalid(CreateLinkRequest.newBuilder()
+                        .setLink(link.getName())
+                        .setSelection(link.getSelection())
+                        .setMaxBytesPerSecond(link.getMaxBytesPerSecond())
+                        .build())
+                .or(() -> link.getClusterId().isEmpty()
+                        ? invalid("link.cluster_id", "the description lacks the id of its cluster")
+                        : Optional.empty())
+                .or(() -> link.getTopicsList().stream()
+                        .flatMap(topic -> TopicName.checkChangeable(topic.getName()).stream())
+                        .findFirst())
+                .ifPresentOrElse(
+                        refusal -> answer.accept(new Result.Refused<>(refusal)),
+                        () -> whenLeading(
+                                answer,
+                                () -> withSource(
+                                        link.getName(),
+                                        answer,
+                                        (source, done) -> new Reversal(node, source, request, leaders, done).start())));
     }
 
     @Override

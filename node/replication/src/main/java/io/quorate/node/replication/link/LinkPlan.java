@@ -20,7 +20,7 @@ import java.util.Optional;
  */
 public final class LinkPlan {
     /** No real log gets this far. It bounds the skips of one hole at 131,072. */
-    static final long MAX_OFFSET = 1L << 48;
+    public static final long MAX_OFFSET = 1L << 48;
 
     private final GroupName name;
     private final long lowWatermark;
@@ -52,7 +52,7 @@ public final class LinkPlan {
 
     private Optional<Refusal> add(LinkStep step) {
         if (step instanceof LinkStep.Follow follow) {
-            return follow(follow.number(), follow.sourceTopicId());
+            return whyTooHigh(follow.nextOffset()).or(() -> follow(follow));
         } else if (step instanceof LinkStep.Copy copy) {
             return whyNotCopying(copy.number()).or(() -> copy(copy));
         } else if (step instanceof LinkStep.Trim trim) {
@@ -65,12 +65,20 @@ public final class LinkPlan {
         return Optional.empty();
     }
 
-    private Optional<Refusal> follow(long number, String sourceTopicId) {
+    private Optional<Refusal> follow(LinkStep.Follow follow) {
+        long number = follow.number();
         if (number <= 0 || number < link.state().number()) {
             return Optional.of(LinkRefusals.notFollowing(name, number, link.state()));
         }
         if (number > link.state().number()) {
-            change(link.following(number, sourceTopicId));
+            change(link.following(number, follow.sourceTopicId()));
+        }
+        // A recovery may have taken records from the log. The link must fetch those again, and not pass them.
+        if (link.state().isFollowing() && follow.recordsEnd() <= nextOffset) {
+            if (link.state().recordsEnd() < follow.recordsEnd()) {
+                change(link.afterRecords(follow.recordsEnd()));
+            }
+            skipTo(follow.nextOffset());
         }
         return Optional.empty();
     }
@@ -161,7 +169,7 @@ public final class LinkPlan {
             return Optional.empty();
         }
         Optional<Refusal> refusal = whyTooHigh(release.offset())
-                .or(() -> link.wasLinked() ? whyNotFollowing(release.number()) : follow(release.number(), ""));
+                .or(() -> link.wasLinked() ? whyNotFollowing(release.number()) : follow(new LinkStep.Follow(release.number(), "")));
         if (refusal.isEmpty()) {
             skipTo(release.offset());
             change(link.released());

@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * <pre>
  *   never linked ──Follow──► following ──Release──► released
- *                            Copy, Trim, Halt
+ *                         Copy, Trim, Halt  ◄──Follow── (with a higher number)
  * </pre>
  *
  * <p>A step with a number is refused as CHANGE_REFUSED unless the partition follows that attachment. {@link Follow} and
@@ -20,8 +20,17 @@ public sealed interface LinkStep {
     /** Changes nothing. */
     record Look() implements LinkStep {}
 
-    /** From here on only this attachment appends. It is refused if the partition has had a higher number. */
-    record Follow(long number, String sourceTopicId) implements LinkStep {}
+    /**
+     * From here on only this attachment appends. It is refused if the partition has had a higher number.
+     *
+     * @param recordsEnd after a reversal: the offset after the last record that the source is known to have too
+     * @param nextOffset the source has no record between the two offsets. A log that ends there gets a hole up to this one
+     */
+    record Follow(long number, String sourceTopicId, long recordsEnd, long nextOffset) implements LinkStep {
+        public Follow(long number, String sourceTopicId) {
+            this(number, sourceTopicId, 0, 0);
+        }
+    }
 
     /**
      * Appends pieces of the source. Each offset between them that has no record becomes a hole. It is refused as OFFSET_CONFLICT

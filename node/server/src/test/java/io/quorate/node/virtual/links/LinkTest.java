@@ -1,6 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
+import java.util.ArrayList;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.links.service.LinkApi;
+import io.quorate.node.replication.link.LinkProgress;
+import io.quorate.node.replication.link.LinkStep;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.v1.PromoteLinkRequest;
+import java.util.Set;
+import org.junit.jupiter.params.provider.ValueSource;
 import static io.quorate.node.virtual.VirtualCluster.plain;
 import static io.quorate.node.virtual.links.LinkedCluster.stateOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,6 +23,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.links.ModelSource.Kind;
@@ -165,6 +176,59 @@ class LinkTest {
                                 request.setSelection(LinkSelection.newBuilder().addPrefixes("o")))
                         .refusal()
                         .reason());
+    }
+
+    @Test
+    @DisplayName("has no trouble while its new partitions elect their leaders")
+    void quietStart() {
+        linked.create(request -> request).value();
+
+        for (int millis = 0; millis < 3_000; millis += 10) {
+            assertEquals(List.of(), linked.describe().getTroublesList());
+            cluster.run(10);
+        }
+    }
+
+    @Test
+    @DisplayName("has no trouble when another partition fills the fetch for a comparison")
+    void fullFetch() {
+        orders.add(Kind.COMMITTED, "k", "x".repeat(3_000));
+        source.create("other", 1).logs.get(0).add(Kind.COMMITTED, "k", "x".repeat(3_000));
+        IntStream.range(0, 2).forEach(number -> source.create("more" + number, 1)
+                .logs
+                .get(0)
+                .add(Kind.COMMITTED, "k", "x".repeat(3_000)));
+        linked.create(request -> request.setMaxBytesPerSecond(1_000)).value();
+        linked.awaitCopied();
+
+        cluster.all().forEach(VirtualNode::crash);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+
+        for (int millis = 0; millis < 10_000; millis += 100) {
+            String troubles = linked.describe().getTroublesList().toString();
+            assertFalse(troubles.contains("does not serve"), troubles);
+            cluster.run(100);
+        }
+    }
+
+    @Test
+    @DisplayName("accepts no loss in its partitions, whatever their own state says")
+    void acceptsNoLoss() {
+        linked.follow();
+        NodeContext leader = linked.leader(ORDERS).sources().node();
+        long groupId = leader.registry().topic("orders").orElseThrow().partitions().get(0).groupId();
+        GroupName name = new GroupName(groupId, "orders", 0);
+        Answer<LinkProgress> released = new Answer<>();
+        leader.partitions().link(name, new LinkStep.Release(groupId, 0), released::take);
+        cluster.await("the release", released::isThere);
+        assertTrue(released.value().state().isReleased());
+
+        Answer<LostRecords> loss = new Answer<>();
+        leader.partitions().acceptLoss(name, Set.of(), loss::take);
+        cluster.await("an answer", loss::isThere);
+
+        assertHas(loss.refusal().message(), "copies it anew");
     }
 
     // ---- copied until
@@ -465,6 +529,30 @@ class LinkTest {
 
         assertHas(linked.obstacles(), "group \"billing\" is not copied");
         assertEquals(Map.of("orders/0", 1L), linked.offsets("billing"));
+    }
+
+    @ParameterizedTest(name = "{0} ms after the request")
+    @ValueSource(ints = {1_000, 1_100, 1_200, 1_300, 1_400})
+    @DisplayName("keeps no deleted offset that a slow round brings during the promotion:")
+    void slowRound(int delayMillis) {
+        orders.append("a");
+        source.commit("other", "orders", 0, 0);
+        linked.follow();
+        source.commit("gone", "orders", 0, 1);
+        List<Runnable> answers = new ArrayList<>();
+        source.deliverGroups = answers::add;
+        cluster.await("a round", () -> !answers.isEmpty());
+        source.deliverGroups = Runnable::run;
+        source.groups.remove("gone");
+        cluster.all().forEach(node -> node.slowDisk(20_000_000));
+
+        VirtualCluster.valueOf(cluster.metadataLeader().api().service(LinkApi.class))
+                .promote(PromoteLinkRequest.newBuilder().setLink(LinkedCluster.LINK).build(), state -> {});
+        cluster.run(delayMillis);
+        answers.get(0).run();
+        linked.promote(request -> request);
+
+        assertEquals(Map.of(), linked.offsets("gone"));
     }
 
     @Test

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import io.quorate.node.api.Freshness;
+import io.quorate.node.links.source.LinkSources;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.virtual.TransactionalWriter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -34,7 +40,6 @@ import io.quorate.wire.RecordCursor;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -43,7 +48,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** Three nodes in virtual time, whose link "old" copies a {@link ModelSource}. */
+/** Three nodes in virtual time, whose link "old" copies a {@link ModelSource} or another cluster. */
 final class LinkedCluster {
     static final String LINK = "old";
     static final LinkSelection ALL =
@@ -52,12 +57,24 @@ final class LinkedCluster {
     /** Longer than the time between two looks for new topics and settings. */
     private static final long PATIENCE_MILLIS = 60_000;
 
-    final VirtualCluster cluster = new VirtualCluster(3);
-    final ModelSource source = new ModelSource(cluster::currentTimeMillis, new Prng(7));
+    final VirtualCluster cluster;
+
+    /** Empty if the link copies another cluster. */
+    final ModelSource source;
 
     LinkedCluster() {
+        this(new VirtualCluster(3), ModelSource::seenFrom);
+    }
+
+    LinkedCluster(VirtualCluster cluster, VirtualCluster other, BooleanSupplier isReachable) {
+        this(cluster, (model, node) -> name -> new Result.Ok<>(new QuorateSource(node.loop(), other, isReachable)));
+    }
+
+    private LinkedCluster(VirtualCluster cluster, BiFunction<ModelSource, VirtualNode, LinkSources> sources) {
+        this.cluster = cluster;
+        this.source = new ModelSource(cluster::currentTimeMillis, new Prng(7));
         for (VirtualNode node : cluster.all()) {
-            node.runWith(Plugins.calling(name -> source.seenFrom(node).open(name), Plugins.ALL));
+            node.runWith(Plugins.calling(name -> sources.apply(source, node).open(name), Plugins.ALL));
             node.start();
         }
         cluster.awaitReady();
@@ -93,6 +110,14 @@ final class LinkedCluster {
     LinkDescription describe() {
         return this.<LinkDescription>ask((links, answer) -> links.describe(LINK, answer))
                 .value();
+    }
+
+    /** Empty if this cluster has no link. */
+    Optional<LinkDescription> find() {
+        Answer<LinkDescription> link = ask((links, answer) -> links.describe(LINK, answer));
+        return link.isRefused() && link.refusal().reason() == Reason.UNKNOWN_LINK
+                ? Optional.empty()
+                : Optional.of(link.value());
     }
 
     LinkDescription await(String what, Predicate<LinkDescription> condition) {
@@ -170,11 +195,11 @@ final class LinkedCluster {
         return leader.get().orElseThrow();
     }
 
-    /** The values of a partition here, by offset. */
+    /** The committed values of a partition here, by offset. */
     SortedMap<Long, String> records(String topic, int partition) {
         TopicPartition name = new TopicPartition(topic, partition);
-        ReadSpec all =
-                new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LEADER);
+        ReadSpec all = TransactionalWriter.committed(
+                new ReadSpec.From.Earliest(), false, Freshness.of(ReadConsistency.LEADER));
         VirtualCluster.Collected read = cluster.read(leader(name), name, all);
         for (int attempt = 0; read.refusal != null && attempt < 50; attempt++) {
             cluster.run(100);

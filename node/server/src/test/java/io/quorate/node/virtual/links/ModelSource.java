@@ -176,6 +176,9 @@ final class ModelSource {
     /** Runs between the reading of the groups and the next call. */
     Runnable afterGroups = () -> {};
 
+    /** Gets each answer with groups, which it may hold back. */
+    Consumer<Runnable> deliverGroups = Runnable::run;
+
     private final LongSupplier clock;
     private final Prng delays;
     private int ids;
@@ -388,7 +391,11 @@ final class ModelSource {
                         afterGroups.run();
                         return found;
                     },
-                    answer);
+                    holdingBack(deliverGroups, answer));
+        }
+
+        private <T> Consumer<T> holdingBack(Consumer<Runnable> delivery, Consumer<T> answer) {
+            return result -> delivery.accept(() -> answer.accept(result));
         }
 
         @Override

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.link;
+
+import io.quorate.cli.base.Bootstrap;
+import io.quorate.cli.base.CliContext;
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.ClientVerb;
+import io.quorate.cli.base.Confirmation;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.output.Json;
+import io.quorate.cli.output.TextBytes;
+import io.quorate.cli.output.TextOutput;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.link.LinkInfo;
+import io.quorate.client.link.Reversal;
+import io.quorate.client.link.ReversalStatus;
+import io.quorate.client.link.ReversalStatus.Uncopied;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "reverse",
+        header = "Let this cluster take the writes, and turn the link's source into its copy.",
+        description =
+                "Both clusters must be Quorate, and the source's nodes need a file with the link's name that leads here. The verb fences the source, promotes the link, and creates it in the other direction. It also works after a promotion. If it is interrupted, run it again.",
+        defaultValueProvider = LinkVerb.LongTimeout.class)
+final class ReverseVerb extends ClientVerb {
+    private static final String AGAIN = "the source may be fenced; run the command again to finish the reversal";
+
+    @Parameters(paramLabel = "LINK", description = "Its name.")
+    private String link = "";
+
+    @Option(names = "--source-context", paramLabel = "CONTEXT", description = "The source's addresses and login.")
+    private @Nullable String sourceContext;
+
+    @Option(
+            names = "--source-bootstrap",
+            paramLabel = "HOST:PORT[,...]",
+            description = "Nodes of the source to ask first.")
+    private @Nullable String sourceBootstrap;
+
+    @Option(
+            names = "--keep",
+            description =
+                    "Leave the records that a forced promotion has lost in the source's topics, where that is possible. Default: such a topic is deleted there, and copied anew.")
+    private boolean keep;
+
+    @Option(
+            names = "--save-in",
+            paramLabel = "DIRECTORY",
+            defaultValue = "quorate-uncopied",
+            description = "Where to save the records that only the source has. Default: ${DEFAULT-VALUE}.")
+    private Path directory = Path.of("");
+
+    @Option(names = "--dry-run", description = "Only show what stands in the way of the fence.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--accept-differences",
+            description = "Also promote topics that are halted, or that may differ from the source.")
+    private boolean acceptDifferences;
+
+    @Mixin
+    private final Confirmation confirmation = new Confirmation();
+
+    @Mixin
+    private final TextOutput output = new TextOutput();
+
+    private final List<Uncopied> kept = new ArrayList<>();
+    private final List<Map<String, Object>> saved = new ArrayList<>();
+
+    ReverseVerb(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    public Integer call() {
+        if (sourceContext == null && sourceBootstrap == null) {
+            throw CliException.usage("the source is not named", "give --source-context or --source-bootstrap");
+        }
+        if (!dryRun) {
+            destructible();
+        }
+        Bootstrap other = Bootstrap.resolve(sourceBootstrap, sourceContext, context);
+        Duration requestTimeout = Attempts.requestTimeout(timeout());
+        try (QuorateClient here = connect(requestTimeout);
+                QuorateClient source = QuorateClient.connect(
+                        other.access().configFor(other.addresses()).withRequestTimeout(requestTimeout))) {
+            if (isFinished(here, source)) {
+                return report(new ReversalStatus(List.of(), List.of(), true));
+            }
+            Reversal reversal = Reversal.DEFAULT.withDifferencesAccepted(acceptDifferences);
+            ReversalStatus preview = here.links().previewReverse(link, source.links(), reversal);
+            if (dryRun) {
+                return report(preview);
+            }
+            LinkInfo info = here.links().describe(link);
+            confirmation.require(
+                    terminal(),
+                    preview.done()
+                            ? List.of()
+                            : List.of("this ends the writes to "
+                                    + Confirmation.count(info.topics().size(), "topic") + " of cluster "
+                                    + TextBytes.escaped(info.sourceClusterId()) + "; its applications must move here"));
+            return report(reverse(here, source, reversal));
+        }
+    }
+
+    /** The last step deletes the link here. */
+    private boolean isFinished(QuorateClient here, QuorateClient source) {
+        if (here.links().list().stream().anyMatch(found -> found.name().equals(link))) {
+            return false;
+        }
+        String own = here.admin().describeCluster().clusterId();
+        return source.links().list().stream()
+                        .anyMatch(found -> found.name().equals(link)
+                                && found.sourceClusterId().equals(own))
+                && source.links().describe(link).topics().stream()
+                        .noneMatch(topic -> topic.state() == LinkInfo.State.FENCED || Verification.isPromoted(topic));
+    }
+
+    private ReversalStatus reverse(QuorateClient here, QuorateClient source, Reversal reversal) {
+        while (true) {
+            // The time of a save, and of the question after it, does not count.
+            ReversalStatus status = new Attempts(terminal(), timeout())
+                    .repeat(
+                            () -> here.links().reverse(link, source.links(), reversal.withKept(kept)),
+                            last -> last.done() || !last.uncopied().isEmpty(),
+                            ReversalStatus::obstacles,
+                            AGAIN);
+            if (status.uncopied().isEmpty()) {
+                return status;
+            }
+            settle(status.uncopied(), here, source);
+        }
+    }
+
+    /** Saves all topics before it deletes any. */
+    private void settle(List<Uncopied> topics, QuorateClient here, QuorateClient source) {
+        UncopiedRecords records =
+                new UncopiedRecords(source, here, context.workingDirectory().resolve(directory), timeout());
+        List<String> dropped = new ArrayList<>();
+        for (Uncopied topic : topics) {
+            boolean isKept = keep && topic.mayStay();
+            long count = save(records, topic, isKept);
+            if (isKept || (count == 0 && topic.mayStay())) {
+                kept.add(topic);
+            } else {
+                dropped.add(topic.name());
+            }
+        }
+        confirmation.require(
+                terminal(),
+                dropped.stream()
+                        .map(topic -> "this deletes the topic " + TextBytes.escaped(topic)
+                                + " at the fenced source, which then copies it anew")
+                        .toList());
+        dropped.forEach(source.admin()::deleteTopic);
+    }
+
+    private long save(UncopiedRecords records, Uncopied topic, boolean isKept) {
+        UncopiedRecords.Saved result;
+        try {
+            result = records.save(topic, isKept);
+        } catch (IOException e) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "NOT_SAVED",
+                    "the uncopied records of " + topic.name() + " cannot be saved: " + e,
+                    "the source stays fenced, and keeps them; run the command again, or with another --save-in",
+                    e);
+        }
+        if (result.records() > 0) {
+            saved.add(Json.object(
+                    "topic", topic.name(), "records", result.records(), "file", result.file().toString()));
+            terminal()
+                    .error("saved " + Confirmation.count(result.records(), "record") + " of "
+                            + TextBytes.escaped(topic.name()) + " that this cluster may lack in " + result.file());
+        }
+        return result.records();
+    }
+
+    private int report(ReversalStatus status) {
+        if (output.isJson()) {
+            terminal()
+                    .println(Json.write(Json.object(
+                            "link", link, "obstacles", status.obstacles(), "saved", saved, "done", status.done())));
+        } else if (status.done()) {
+            terminal().println("reversed link " + link + "; applications can write here, and the other cluster copies");
+        } else if (dryRun && status.obstacles().isEmpty()) {
+            terminal().println("nothing stands in the way of the fence for link " + link + "; nothing was changed");
+        } else {
+            status.obstacles().forEach(obstacle -> terminal().println("obstacle: " + TextBytes.escaped(obstacle)));
+        }
+        if (!status.obstacles().isEmpty()) {
+            throw CliException.precondition(
+                    "NOT_REVERSED",
+                    "link " + link + " cannot be reversed yet, because of "
+                            + Confirmation.count(status.obstacles().size(), "obstacle"),
+                    "each obstacle names its cure" + (dryRun ? "" : "; " + AGAIN));
+        }
+        if (!status.done() && !dryRun) {
+            throw CliException.unavailable(
+                    "DEADLINE_EXCEEDED", "the reversal of link " + link + " is not finished yet", AGAIN);
+        }
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.links;
+
+import org.junit.jupiter.api.BeforeEach;
+import io.quorate.node.api.ClusterView;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.DisplayName;
+import java.time.Instant;
+import io.quorate.node.links.service.LinkApi;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import org.junit.jupiter.api.Test;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.virtual.VirtualCluster.Answer;
+
+import static io.quorate.node.virtual.VirtualCluster.plain;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+@DisplayName("A forced promotion")
+class ForcedPromotionTest {
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    private static final long BILLION = 1_000_000_000;
+
+    private final LinkedCluster linked = new LinkedCluster();
+    private final VirtualCluster cluster = linked.cluster;
+    private final ModelSource source = linked.source;
+    private final ModelSource.Log orders = source.create("orders", 1).logs.get(0);
+
+    @BeforeEach
+    void follow() {
+        orders.append("a", "b");
+        source.commit("billing", "orders", 0, 1);
+        linked.follow();
+    }
+
+    private String risks() {
+        return linked.tryPromotion(request -> request.setForce(true).setDryRun(true))
+                .value()
+                .getRisksList()
+                .toString();
+    }
+
+    private void restartAll() {
+        cluster.all().forEach(VirtualNode::crash);
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
+    }
+
+    /** The link knows of three offsets that it cannot copy. */
+    private void fallBehind() {
+        orders.add(ModelSource.Kind.OPEN, "k", "open");
+        orders.append("c", "d");
+        linked.awaitTrouble("a transaction is open");
+        linked.await("the source's end", link -> link.getOffsetsBehind() == 3);
+    }
+
+    @Test
+    @DisplayName("needs no source, says first what it may lose, and leaves a hole beyond the source's end")
+    void losesTail() {
+        fallBehind();
+        orders.hasLeader = false;
+        cluster.run(7_000);
+        source.isDown = true;
+
+        String risks = risks();
+        assertTrue(risks.contains("until " + Instant.ofEpochMilli(linked.describe().getCopiedUntilMs())), risks);
+        assertTrue(risks.contains("known to be missing: 3;") && risks.contains("may be torn"), risks);
+        assertFalse(linked.describe().getPromoted());
+
+        linked.promote(request -> request.setForce(true));
+
+        assertEquals(5 + BILLION, cluster.append(ORDERS, plain("here")).baseOffset);
+        assertEquals(Map.of(0L, "a", 1L, "b", 5 + BILLION, "here"), linked.records("orders", 0));
+        assertEquals(Map.of("orders/0", 1L), linked.offsets("billing"));
+        assertEquals(
+                List.of(2L), new VirtualGroup(cluster, "billing").commit(ORDERS, 2).value());
+    }
+
+    @Test
+    @DisplayName("leaves one hole, however often it is repeated, and whichever leader finishes it")
+    void repeated() {
+        source.isDown = true;
+        linked.tryPromotion(request -> request.setForce(true).setSkipOffsets(10)).value();
+
+        restartAll();
+        linked.promote(request -> request.setForce(true).setSkipOffsets(500));
+        assertEquals(12, cluster.append(ORDERS, plain("here")).baseOffset);
+        restartAll();
+        linked.promote(request -> request.setForce(true));
+
+        assertEquals(13, cluster.append(ORDERS, plain("again")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("knows the time and a distant end of the source, even if its leader has never reached that")
+    void newLeader() {
+        long copiedMillis = cluster.currentTimeMillis();
+        cluster.run(65_000);
+        orders.add(ModelSource.Kind.OPEN, "k", "open");
+        orders.next = 3 * BILLION;
+        cluster.run(10_000);
+        source.isDown = true;
+        restartAll();
+
+        Matcher time = Pattern.compile("copied until (\\S+);").matcher(risks());
+        assertTrue(time.find() && Instant.parse(time.group(1)).toEpochMilli() > copiedMillis);
+        linked.promote(request -> request.setForce(true));
+
+        assertEquals(4 * BILLION, cluster.append(ORDERS, plain("here")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("waits for a partition without a leader, since its end is not known")
+    void noLeader() {
+        cluster.askMetadataLeader("one replica", this::keepOneReplica).value();
+        cluster.run(10_000);
+        linked.leader(ORDERS).crash();
+        cluster.run(3_000);
+
+        PromoteLinkResponse state =
+                linked.tryPromotion(request -> request.setForce(true)).value();
+
+        assertTrue(state.getObstacles(0).contains("orders/0: its leader here has not reported"), state::toString);
+        assertFalse(linked.describe().getPromoted());
+    }
+
+    private void keepOneReplica(VirtualNode leader, Consumer<Result<ClusterView.TopicView>> answer) {
+        leader.api().alterTopic("orders", 0, TopicSettings.Change.NONE, 0, 1, answer);
+    }
+
+    @Test
+    @DisplayName("does not wait for a planned one, which then decides nothing")
+    void overtakes() {
+        PromoteLinkRequest.Builder request = PromoteLinkRequest.newBuilder().setLink(LinkedCluster.LINK);
+        LinkApi links = VirtualCluster.valueOf(cluster.metadataLeader().api().service(LinkApi.class));
+        Answer<PromoteLinkResponse> forced = new Answer<>();
+
+        links.promote(request.build(), planned -> {});
+        links.promote(request.setForce(true).build(), forced::take);
+        cluster.run(3_000);
+
+        assertEquals(List.of(), forced.value().getObstaclesList());
+        assertEquals(2 + BILLION, cluster.append(ORDERS, plain("here")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("refuses a hole that no log could have")
+    void badSkip() {
+        assertEquals(
+                Reason.INVALID_ARGUMENT,
+                linked.tryPromotion(request -> request.setSkipOffsets(5)).refusal().reason());
+        assertEquals(
+                Reason.INVALID_ARGUMENT,
+                linked.tryPromotion(request -> request.setForce(true).setSkipOffsets(-1))
+                        .refusal()
+                        .reason());
+        assertTrue(linked.tryPromotion(request -> request.setForce(true).setSkipOffsets(Long.MAX_VALUE))
+                .value()
+                .getObstacles(0)
+                .contains("above the limit"));
+        assertFalse(linked.describe().getPromoted());
+    }
+}

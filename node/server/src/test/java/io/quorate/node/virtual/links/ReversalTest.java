@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.links;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import java.util.function.Function;
+import io.quorate.v1.LinkDescription;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.provider.ValueSource;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.virtual.TransactionalWriter;
+
+import static io.quorate.node.virtual.links.TwoRegions.ORDERS;
+import static io.quorate.node.virtual.links.TwoRegions.TABLE;
+import static io.quorate.node.virtual.links.TwoRegions.append;
+import static io.quorate.node.virtual.links.TwoRegions.write;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+@DisplayName("A reversal")
+class ReversalTest {
+    private static final long BILLION = 1_000_000_000;
+
+    private final TwoRegions regions = new TwoRegions();
+    private final LinkedCluster east = regions.east;
+    private final LinkedCluster west = regions.west;
+
+    @BeforeEach
+    void link() {
+        append(east, ORDERS, "a");
+        append(east, TABLE, "t");
+        new VirtualGroup(east.cluster, "billing").commit(ORDERS, 0).value();
+        regions.link();
+    }
+
+    private static void assertHas(String text, String part) {
+        assertTrue(text.contains(part), text);
+    }
+
+    private static long idOf(LinkedCluster side, String topic) {
+        return VirtualCluster.valueOf(side.cluster.metadataLeader().api().topic(topic))
+                .partitions()
+                .get(0)
+                .groupId();
+    }
+
+    private void fenceEast() {
+        for (int attempt = 0;
+                !regions.reverse(west).askSource(west.describe()).value().getFenced();
+                attempt++) {
+            assertTrue(attempt < 100);
+        }
+    }
+
+    /** West is forced, and east has a record in each topic that west lacks. */
+    private void split(long skip) {
+        regions.isCut = true;
+        regions.run(500);
+        append(east, ORDERS, "lost");
+        append(east, TABLE, "lost value");
+        west.promote(request -> request.setForce(true).setSkipOffsets(skip));
+        regions.isCut = false;
+    }
+
+    @Test
+    @DisplayName("moves the writes and the groups to the standby and back, and neither loses nor copies anything twice")
+    void thereAndBack() {
+        long id = idOf(east, "orders");
+        append(east, ORDERS, "b");
+        new VirtualGroup(east.cluster, "billing").commit(ORDERS, 2).value();
+
+        regions.reverse(west).finish();
+
+        assertEquals(OptionalLong.empty(), write(east, ORDERS, "refused"));
+        assertEquals(
+                Reason.TOPIC_LINKED,
+                new VirtualGroup(east.cluster, "billing").commit(ORDERS, 1).refusal().reason());
+        assertEquals(Map.of("orders/0", 2L), west.offsets("billing"));
+        assertEquals(2, append(west, ORDERS, "c"));
+        new VirtualGroup(west.cluster, "billing").commit(ORDERS, 3).value();
+        regions.awaitCopied(east);
+        assertTrue(east.describe().getStandby());
+        assertEquals(List.of(), east.describe().getTroublesList());
+
+        regions.reverse(east).finish();
+
+        assertEquals(3, append(east, ORDERS, "d"));
+        assertEquals(Map.of("orders/0", 3L), east.offsets("billing"));
+        regions.awaitCopied(west);
+        regions.assertEqual();
+        assertEquals(id, idOf(east, "orders"));
+        assertEquals(Set.of(), regions.saved);
+    }
+
+    @Test
+    @DisplayName("leaves no writer when it is interrupted, also after a crash, and cannot be finished on the wrong side")
+    void interrupted() {
+        fenceEast();
+        east.cluster.all().forEach(VirtualNode::crash);
+        east.cluster.all().forEach(VirtualNode::start);
+        east.cluster.awaitReady();
+        regions.run(3_000);
+
+        assertEquals(OptionalLong.empty(), write(east, ORDERS, "refused"));
+        assertEquals(OptionalLong.empty(), write(west, ORDERS, "refused"));
+        assertHas(east.cluster.metadataLeader().api().view().warnings().toString(), "has fenced its topics");
+        assertHas(east.tryPromotion(request -> request).refusal().message(), "a reversal has fenced");
+        assertHas(
+                regions.reverse(east).askSource(east.describe()).refusal().message(),
+                "a reversal in the other direction");
+        assertEquals(Reason.CHANGE_REFUSED, east.delete().refusal().reason());
+
+        regions.reverse(west).finish();
+        assertEquals(1, append(west, ORDERS, "b"));
+    }
+
+    @Test
+    @DisplayName("fences nothing in a dry run, in another cluster than the source, or without a way back")
+    void fencesNothing() {
+        LinkDescription link = west.describe();
+        ReverseLinkRequest dry =
+                ReverseLinkRequest.newBuilder().setLink(link).setDryRun(true).build();
+        Function<LinkDescription.Builder, String> refusal = other ->
+                regions.reverse(west).askSource(other.build()).refusal().message();
+
+        assertEquals(
+                ReverseLinkResponse.getDefaultInstance(),
+                east.<ReverseLinkResponse>ask((links, answer) -> links.reverse(dry, answer))
+                        .value());
+        assertHas(refusal.apply(link.toBuilder().setSourceClusterId("north")), "name the source of the link");
+        assertHas(refusal.apply(link.toBuilder().setClusterId("north")), "the source is cluster \"west\"");
+        assertHas(refusal.apply(link.toBuilder().setClusterId("test")), "the same id");
+
+        assertEquals(1, append(east, ORDERS, "b"));
+    }
+
+    @Test
+    @DisplayName("does not promote a topic that the source has got after its fence")
+    void laterTopic() {
+        fenceEast();
+        PromoteLinkRequest.Fence fence = TwoRegions.fence(west.describe());
+        TopicPartition late = east.cluster.topic("late");
+
+        assertHas(
+                west.tryPromotion(request -> request.setFence(fence))
+                        .value()
+                        .getObstaclesList()
+                        .toString(),
+                "is not fenced at the source");
+
+        append(east, late, "l");
+        regions.reverse(west).finish();
+        assertEquals(OptionalLong.empty(), write(east, late, "refused"));
+        assertEquals(1, append(west, late, "m"));
+    }
+
+    @ParameterizedTest(name = "forced: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("waits for a transaction that is open at the fence, and loses none of its records:")
+    void openTransaction(boolean isForced) {
+        TransactionalWriter writer = new TransactionalWriter(east.cluster, "writer");
+        writer.write(ORDERS, "k=late");
+        if (isForced) {
+            west.promote(request -> request.setForce(true));
+        }
+        TwoRegions.Command command = regions.reverse(west);
+
+        assertFalse(command.finishes(10));
+        assertHas(command.reasons, "a transaction is open");
+
+        writer.commit();
+        command.finish();
+        assertEquals(isForced ? Set.of("late") : Set.of(), regions.saved);
+        assertEquals(!isForced, west.records("orders", 0).containsValue("late"));
+    }
+
+    @Test
+    @DisplayName("waits for the members of a group at the old side, also after a forced promotion")
+    void groupHasMembers() {
+        west.promote(request -> request.setForce(true));
+        VirtualGroup billing = new VirtualGroup(east.cluster, "billing");
+        VirtualGroup.Worker worker = billing.join("m", "", "orders");
+        TwoRegions.Command command = regions.reverse(west);
+
+        assertFalse(command.finishes(4));
+        assertHas(command.reasons, "has 1 member; stop it first");
+
+        worker.leave(false);
+        command.finish();
+    }
+
+    @Test
+    @DisplayName("saves what a forced promotion has lost, and keeps it in the hole unless the topic is compacted")
+    void keeps() {
+        long id = idOf(east, "orders");
+        split(0);
+        long offset = append(west, ORDERS, "new");
+
+        regions.reverseAndKeep(west).finish();
+        regions.awaitCopied(east);
+
+        assertEquals(Set.of("lost", "lost value"), regions.saved);
+        assertEquals(id, idOf(east, "orders"));
+        assertEquals(Map.of(0L, "a", 1L, "lost", offset, "new"), east.records("orders", 0));
+        assertEquals(Map.of(0L, "t"), east.records("table", 0));
+        assertEquals(List.of(), east.describe().getTroublesList());
+        regions.reverse(east).finish();
+        regions.awaitCopied(west);
+        assertEquals(offset + 1, append(east, ORDERS, "back"));
+    }
+
+    @Test
+    @DisplayName("copies a topic anew whose lost records reach beyond the hole, and lets no client create it meanwhile")
+    void beyondHole() {
+        split(1);
+        append(east, ORDERS, "beyond");
+        assertEquals(2, append(west, ORDERS, "new"));
+        TwoRegions.Command command = regions.reverseAndKeep(west);
+
+        while (east.cluster.metadataLeader().api().topic("orders") instanceof Result.Ok) {
+            assertFalse(command.step());
+        }
+        assertHas(east.cluster.create("orders", 2, 0, 0).refusal().message(), "only that link creates it");
+        command.finish();
+
+        regions.awaitCopied(east);
+        regions.assertEqual();
+        assertEquals(Set.of("lost", "lost value", "beyond"), regions.saved);
+    }
+
+    @Test
+    @DisplayName("halts a topic whose history has changed unnoticed, and keeps its records")
+    void otherHistory() {
+        regions.isCut = true;
+        regions.run(500);
+        east.cluster.delete("orders").value();
+        east.cluster.create("orders", 2, 0, 0).value();
+        append(east, ORDERS, "other");
+        west.promote(request -> request.setForce(true));
+        regions.isCut = false;
+
+        regions.reverseAndKeep(west).finish();
+
+        east.awaitTrouble("another record at offset 0");
+        assertEquals(Map.of(0L, "other"), east.records("orders", 0));
+    }
+
+    @Test
+    @DisplayName("may be given up by force, and the hole then passes that of the other cluster")
+    void givenUp() {
+        fenceEast();
+        regions.isCut = true;
+        west.promote(request -> request.setForce(true));
+
+        east.promote(request -> request.setForce(true));
+
+        assertEquals(1 + BILLION, append(west, ORDERS, "west"));
+        assertEquals(1 + 2 * BILLION, append(east, ORDERS, "east"));
+    }
+
+    @Test
+    @DisplayName("leaves a standby that knows the holes of its source, also in a topic that it has not copied anew yet")
+    void forcedAgain() {
+        split(0);
+        long offset = append(west, ORDERS, "west");
+        regions.reverse(west).finish();
+        east.cluster.await(
+                "the new topic", () -> east.cluster.metadataLeader().api().topic("orders") instanceof Result.Ok);
+        regions.isCut = true;
+
+        east.promote(request -> request.setForce(true));
+
+        assertTrue(append(east, ORDERS, "east") >= offset + BILLION);
+    }
+}
