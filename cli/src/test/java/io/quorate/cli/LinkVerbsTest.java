@@ -4,11 +4,15 @@ package io.quorate.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.Any;
 import com.google.protobuf.Message;
+import com.google.rpc.ErrorInfo;
 import io.grpc.Context;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.ExitCode;
@@ -41,6 +45,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -65,6 +70,9 @@ class LinkVerbsTest {
             LinkDescription.newBuilder().setName("old").setSourceClusterId("kafka-1");
     /** The last one is repeated. */
     private final Queue<PromoteLinkResponse> promotions = new ConcurrentLinkedQueue<>();
+
+    /** How many promotions the source still fails. */
+    private final AtomicInteger refusals = new AtomicInteger();
 
     private volatile List<String> problems = List.of();
     private volatile long timeForCreationMillis;
@@ -237,6 +245,38 @@ class LinkVerbsTest {
     }
 
     @Test
+    @DisplayName("promote --force says what it may lose before it asks, and takes only a skip that leaves a hole")
+    void forced() {
+        promotions.add(DONE.toBuilder().addRisks(HOSTILE).build());
+        assertEquals(ExitCode.USAGE, run("promote old --skip 5").exitCode());
+        assertEquals(ExitCode.USAGE, run("promote old --force --skip 0").exitCode());
+        var request =
+                PromoteLinkRequest.newBuilder().setLink("old").setForce(true).setSkipOffsets(5);
+        PromoteLinkRequest preview = request.clone().setDryRun(true).build();
+        cli.typed("n\n");
+
+        Ran refused = run("promote old --force --skip 5");
+
+        assertSays("warning: " + SHOWN + "\nGo on?", refused.err());
+        assertEquals(List.of(preview), changes);
+        assertEquals(ExitCode.OK, run("promote old --force --skip 5 --yes").exitCode());
+        assertEquals(List.of(preview, preview, request.build()), changes);
+    }
+
+    @Test
+    @DisplayName("promote waits for a source that restarts")
+    void restartingSource() {
+        promotions.add(DONE);
+        refusals.set(3);
+
+        Ran ran = run("promote old");
+
+        assertEquals(ExitCode.OK, ran.exitCode(), ran.err());
+        assertSays("waiting: ", ran.err());
+        assertEquals(4, changes.size());
+    }
+
+    @Test
     @DisplayName("delete says whether there was such a link")
     void delete() {
         assertEquals("{\"deleted\":\"old\"}\n", run("delete old -o json").out());
@@ -303,6 +343,17 @@ class LinkVerbsTest {
         @Override
         public void promoteLink(PromoteLinkRequest request, StreamObserver<PromoteLinkResponse> out) {
             changes.add(request);
+            if (refusals.getAndDecrement() > 0) {
+                out.onError(StatusProto.toStatusRuntimeException(com.google.rpc.Status.newBuilder()
+                        .setCode(Status.Code.UNAVAILABLE.value())
+                        .setMessage("the source restarts")
+                        .addDetails(Any.pack(ErrorInfo.newBuilder()
+                                .setDomain("quorate")
+                                .setReason("SOURCE_UNAVAILABLE")
+                                .build()))
+                        .build()));
+                return;
+            }
             answer(out, promotions.size() > 1 ? promotions.remove() : promotions.element());
         }
 

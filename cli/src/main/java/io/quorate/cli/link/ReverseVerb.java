@@ -6,10 +6,13 @@ import io.quorate.cli.base.CliContext;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ClientVerb;
 import io.quorate.cli.base.Confirmation;
+import io.quorate.cli.base.Contexts;
 import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextBytes;
 import io.quorate.cli.output.TextOutput;
+import io.quorate.cli.token.SavedLogin;
+import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.link.LinkInfo;
 import io.quorate.client.link.Reversal;
@@ -21,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -90,12 +94,15 @@ final class ReverseVerb extends ClientVerb {
         if (!dryRun) {
             destructible();
         }
-        Bootstrap other = Bootstrap.resolve(sourceBootstrap, sourceContext, context);
         Duration requestTimeout = Attempts.requestTimeout(timeout());
         try (QuorateClient here = connect(requestTimeout);
-                QuorateClient source = QuorateClient.connect(
-                        other.access().configFor(other.addresses()).withRequestTimeout(requestTimeout))) {
+                QuorateClient source = QuorateClient.connect(sourceConfig().withRequestTimeout(requestTimeout))) {
             if (isFinished(here, source)) {
+                // A repeated command cannot be told from one on the wrong side.
+                terminal()
+                        .error("warning: nothing was changed, because link " + link
+                                + " of the other cluster copies this"
+                                + " one already; to switch, run the command at that cluster");
                 return report(new ReversalStatus(List.of(), List.of(), true));
             }
             Reversal reversal = Reversal.DEFAULT.withDifferencesAccepted(acceptDifferences);
@@ -112,6 +119,27 @@ final class ReverseVerb extends ClientVerb {
                                     + Confirmation.count(info.topics().size(), "topic") + " of cluster "
                                     + TextBytes.escaped(info.sourceClusterId()) + "; its applications must move here"));
             return report(reverse(here, source, reversal));
+        }
+    }
+
+    /** The options for TLS and the login are those of this cluster. The source has those of its context. */
+    private ClientConfig sourceConfig() {
+        Bootstrap source = Bootstrap.resolve(sourceBootstrap, sourceContext, context);
+        Optional<Path> logins =
+                Contexts.loginsDirectory(context).filter(any -> !source.access().hasLogin());
+        try {
+            List<SavedLogin> found = logins.isEmpty()
+                    ? List.of()
+                    : SavedLogin.of(logins.get(), source.access().clusterAt(source.addresses()));
+            return source.access()
+                    .configFor(
+                            source.addresses(),
+                            found.isEmpty()
+                                    ? Optional.empty()
+                                    : Optional.of(found.get(0).tokens(terminal()::error)));
+        } catch (IOException closed) {
+            // The source says whether it needs a login.
+            return source.access().configFor(source.addresses());
         }
     }
 
@@ -181,7 +209,12 @@ final class ReverseVerb extends ClientVerb {
         }
         if (result.records() > 0) {
             saved.add(Json.object(
-                    "topic", topic.name(), "records", result.records(), "file", result.file().toString()));
+                    "topic",
+                    topic.name(),
+                    "records",
+                    result.records(),
+                    "file",
+                    result.file().toString()));
             terminal()
                     .error("saved " + Confirmation.count(result.records(), "record") + " of "
                             + TextBytes.escaped(topic.name()) + " that this cluster may lack in " + result.file());
@@ -195,7 +228,7 @@ final class ReverseVerb extends ClientVerb {
                     .println(Json.write(Json.object(
                             "link", link, "obstacles", status.obstacles(), "saved", saved, "done", status.done())));
         } else if (status.done()) {
-            terminal().println("reversed link " + link + "; applications can write here, and the other cluster copies");
+            terminal().println("applications can write here, and link " + link + " of the other cluster copies them");
         } else if (dryRun && status.obstacles().isEmpty()) {
             terminal().println("nothing stands in the way of the fence for link " + link + "; nothing was changed");
         } else {

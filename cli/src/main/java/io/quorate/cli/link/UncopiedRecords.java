@@ -135,7 +135,9 @@ record UncopiedRecords(QuorateClient source, QuorateClient copy, Path directory,
         record.key().ifPresent(key -> TextBytes.put(object, "key", key));
         TextBytes.put(object, "value", record.hasValue() ? record.value() : null);
         if (!record.headers().isEmpty()) {
-            object.put("headers", record.headers().stream().map(UncopiedRecords::json).toList());
+            object.put(
+                    "headers",
+                    record.headers().stream().map(UncopiedRecords::json).toList());
         }
         return object;
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.link;
 
-import java.util.function.Function;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -19,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -169,7 +169,12 @@ public final class LinkTable {
 
     /** The link without its progress. */
     public static StoredLink asCreated(StoredLink link) {
-        return link.toBuilder().clearFinishedTopics().clearPromoted().clearReservedTopics().clearHighestOffset().build();
+        return link.toBuilder()
+                .clearFinishedTopics()
+                .clearPromoted()
+                .clearReservedTopics()
+                .clearHighestOffset()
+                .build();
     }
 
     private Optional<Refusal> create(StoredLink link) {
@@ -242,7 +247,10 @@ public final class LinkTable {
         }
         links.put(
                 link.getName(),
-                link.toBuilder().clearReservedTopics().addAllReservedTopics(names).build());
+                link.toBuilder()
+                        .clearReservedTopics()
+                        .addAllReservedTopics(names)
+                        .build());
         for (String name : names) {
             List<Long> ids = groupIds.apply(name);
             if (!ids.isEmpty() && !isLinked(name)) {
@@ -251,8 +259,10 @@ public final class LinkTable {
                         .setLink(link.getName())
                         .setGroupId(ids.get(0))
                         .setStage(Stage.STAGE_COPYING)
-                        .setAttachments(
-                                topic(name).map(StoredLinkedTopic::getAttachments).orElse(0L) + 1)
+                        .setAttachments(topic(name)
+                                        .map(StoredLinkedTopic::getAttachments)
+                                        .orElse(0L)
+                                + 1)
                         .build());
             }
         }
@@ -269,7 +279,11 @@ public final class LinkTable {
         }
         links.put(
                 link.getName(),
-                link.toBuilder().clearFenced().setStandby(resume.getStandby()).setHighestOffset(resume.getHighestOffset()).build());
+                link.toBuilder()
+                        .clearFenced()
+                        .setStandby(resume.getStandby())
+                        .setHighestOffset(resume.getHighestOffset())
+                        .build());
         resume.getTopicsList()
                 .forEach(topic -> attach(topic.toBuilder()
                         .setAttachments(topic.getAttachments() + 1)
@@ -295,13 +309,15 @@ public final class LinkTable {
             }
             if (isCopied(known)
                     && !isCopied(next)
-                    && next.getEndOffsetsCount() != groupIds.apply(next.getTopic()).size()) {
+                    && next.getEndOffsetsCount()
+                            != groupIds.apply(next.getTopic()).size()) {
                 return refused("topic \"" + next.getTopic() + "\" has got further partitions meanwhile");
             }
         }
         wanted.forEach(next -> topics.merge(next.getTopic(), next, LinkTable::later));
         links.computeIfPresent(
-                promotedLink, (name, link) -> link.toBuilder().setPromoted(true).clearFenced().build());
+                promotedLink,
+                (name, link) -> link.toBuilder().setPromoted(true).clearFenced().build());
         return Optional.empty();
     }
 

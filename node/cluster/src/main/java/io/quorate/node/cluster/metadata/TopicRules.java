@@ -27,7 +27,8 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
         return create(create, earlierPartitionCounts, registry.links().whyReserved(create.topic()));
     }
 
-    private Outcome create(Change.CreateTopic create, List<Integer> earlierPartitionCounts, Optional<Refusal> reserved) {
+    private Outcome create(
+            Change.CreateTopic create, List<Integer> earlierPartitionCounts, Optional<Refusal> reserved) {
         if (registry.topics().containsKey(create.topic())) {
             return new Outcome.Refused(topicExists(create.topic()));
         }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.internal.v1.CopyReport;
 import io.quorate.internal.v1.CopyReportRequest;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.cluster.ask.ProtobufKind;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.service.NodeContext;

@@ -2,10 +2,10 @@
 package io.quorate.node.links.control;
 
 import io.quorate.internal.v1.StoredLink;
-import java.time.Instant;
-import java.util.List;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.replication.link.LinkPlan;
+import java.time.Instant;
+import java.util.List;
 
 /**
  * Plans a promotion without the source. Each partition gets a hole beyond the highest end that is known of it. So the offsets
@@ -44,8 +44,10 @@ record Force(StoredLink link, LinkStatus status, Copies copies, long skipOffsets
                 .mapToLong(status::copiedUntil)
                 .filter(millis -> millis > 0)
                 .min()
-                .ifPresent(millis -> risks.add("the link has copied until " + Instant.ofEpochMilli(millis)
-                        + "; later records may be missing, and so may topics and partitions from the half minute before"));
+                .ifPresent(
+                        millis -> risks.add(
+                                "the link has copied until " + Instant.ofEpochMilli(millis)
+                                        + "; later records may be missing, and so may topics and partitions from the half minute before"));
         long behind = 0;
         for (StoredLinkedTopic topic : topics) {
             for (Copies.Copy copy : copies.of(topic)) {
@@ -63,7 +65,7 @@ record Force(StoredLink link, LinkStatus status, Copies copies, long skipOffsets
         if (!topics.isEmpty()) {
             risks.add("offsets that are known to be missing: " + behind + "; the source may have more");
             risks.add("the last transactions may be torn, and groups may repeat records");
-            risks.add("if the source still runs, it takes writes until `quorate link reverse` reaches it");
+            risks.add("if the source still runs, it takes writes until a reversal of the link fences it");
         }
         return risks.toList();
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.TreeMap;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -25,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -80,7 +80,8 @@ public final class LinkLeader {
         isStopped = true;
         node.warnings().clear(subject());
         Refusal lost = Refusal.of(
-                Reason.LEADERSHIP_LOST, "the link has changed, or the metadata has another leader; repeat the promotion");
+                Reason.LEADERSHIP_LOST,
+                "the link has changed, or the metadata has another leader; repeat the promotion");
         List.copyOf(promoting.keySet()).forEach(isForced -> endPromotion(isForced, new Result.Refused<>(lost)));
     }
 
@@ -126,7 +127,8 @@ public final class LinkLeader {
         StoredLinkedTopic.Builder finished = topic.toBuilder().setStage(Stage.STAGE_PROMOTED);
         copies.of(topic).stream()
                 .limit(topic.getEndOffsetsCount())
-                .forEach(copy -> finished.addRecordsEnds(copy.report().orElseThrow().recordsEnd()));
+                .forEach(copy ->
+                        finished.addRecordsEnds(copy.report().orElseThrow().recordsEnd()));
         return finished.build();
     }
 

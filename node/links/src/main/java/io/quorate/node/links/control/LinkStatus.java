@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.ArrayList;
-import io.quorate.node.links.source.SourceCalls.Partition;
-import java.util.TreeMap;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredLinkedTopic.Stage;
@@ -11,12 +8,15 @@ import io.quorate.node.api.Result;
 import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.source.SourceCalls.Ends;
+import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkedTopic;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Describes one link as the registry's leader has last seen it. Event loop only. */
@@ -119,7 +119,8 @@ final class LinkStatus {
     }
 
     private boolean isFarBehind(StoredLinkedTopic topic, Copies.Copy copy) {
-        long lasting = Math.max(copy.nextOffset(), storedEnd(topic, copy.partition().number()));
+        long lasting =
+                Math.max(copy.nextOffset(), storedEnd(topic, copy.partition().number()));
         return highestEnd(topic, copy.partition()) - lasting >= STORED_OFFSETS;
     }
 
@@ -219,18 +220,14 @@ final class LinkStatus {
                 .setOffsetsBehind(behind)
                 .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)
                 .setGroups(groups);
-        topics.forEach(topic -> description.addTopics(link.getFenced()
-                ? LinkedTopic.newBuilder()
-                        .setName(topic.getTopic())
-                        .setState(LinkedTopic.State.STATE_FENCED)
-                        .build()
-                : describe(topic, troubles)));
+        topics.forEach(topic -> description.addTopics(describe(topic, link.getFenced(), troubles)));
         return description.addAllTroubles(troubles.toList()).build();
     }
 
-    private LinkedTopic describe(StoredLinkedTopic topic, Sentences troubles) {
-        LinkedTopic.Builder described =
-                LinkedTopic.newBuilder().setName(topic.getTopic()).setState(stateOf(topic));
+    private LinkedTopic describe(StoredLinkedTopic topic, boolean isFenced, Sentences troubles) {
+        LinkedTopic.Builder described = LinkedTopic.newBuilder()
+                .setName(topic.getTopic())
+                .setState(isFenced ? LinkedTopic.State.STATE_FENCED : stateOf(topic));
         boolean isKnown = source.flatMap(known -> known.topic(topic)).isPresent();
         for (Copies.Copy copy : copies.of(topic)) {
             long sourceEnd =

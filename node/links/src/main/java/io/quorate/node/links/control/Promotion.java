@@ -121,7 +121,10 @@ final class Promotion {
             return;
         }
         Force force = new Force(
-                leader.link(), leader.status(), copies, request.getSkipOffsets() > 0 ? request.getSkipOffsets() : Force.DEFAULT_SKIP);
+                leader.link(),
+                leader.status(),
+                copies,
+                request.getSkipOffsets() > 0 ? request.getSkipOffsets() : Force.DEFAULT_SKIP);
         List<StoredLinkedTopic> open = open();
         List<StoredLinkedTopic> promoted = open.stream()
                 .map(topic -> decided(force.promoted(topic, obstacles), copies.isHalted(topic) || leader.isFenced()))

@@ -2,34 +2,34 @@
 package io.quorate.node.links.control;
 
 import io.quorate.internal.v1.ChangeLinksCommand;
-import io.quorate.node.links.source.SourceCalls.Cluster;
-import java.util.function.Consumer;
-import io.quorate.node.groups.api.CopiedOffsets;
-import java.util.function.Function;
-import io.quorate.node.links.source.SourceCalls.Group;
-import io.quorate.node.cluster.link.LinkChange;
-import io.quorate.v1.LinkDescription;
-import java.util.LinkedHashSet;
-import io.quorate.v1.LinkedTopic;
-import java.util.List;
-import java.util.Map;
-import io.quorate.node.cluster.service.NodeContext;
-import java.util.Optional;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
-import io.quorate.v1.ReverseLinkRequest;
-import io.quorate.v1.ReverseLinkResponse;
-import java.util.Set;
-import io.quorate.node.links.source.Source;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.groups.api.CopiedOffsets;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.links.source.SourceCalls.Cluster;
+import io.quorate.node.links.source.SourceCalls.Group;
 import io.quorate.node.links.source.SourceCalls.Topic;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import io.quorate.v1.UncopiedTopic;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.LinkedTopic.LinkedPartition;
 import io.quorate.v1.LinkedTopic.State;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
+import io.quorate.v1.UncopiedTopic;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * One request to turn this cluster from the source of a link into its copy. The request describes the link in the other cluster.
@@ -157,7 +157,8 @@ public final class Reversal {
         if (topic.getState() == State.STATE_COPYING) {
             obstacles.add(subject + "has not finished its first copy; wait for that");
         } else if (topic.getState() == State.STATE_HALTED && !request.getAcceptDifferences()) {
-            obstacles.add(subject + "has halted; `quorate link describe` tells why, and --accept-differences accepts that");
+            obstacles.add(
+                    subject + "has halted; `quorate link describe` tells why, and --accept-differences accepts that");
         }
     }
 
@@ -170,9 +171,11 @@ public final class Reversal {
             for (StoredLinkedTopic topic : topics) {
                 for (Copies.Copy copy : copies.of(topic)) {
                     if (!copy.hasReached(0)) {
-                        obstacles.add(copy.partition(), copy.report()
-                                .flatMap(any -> copy.trouble())
-                                .orElse("its leader at the source has not confirmed the fence yet"));
+                        obstacles.add(
+                                copy.partition(),
+                                copy.report()
+                                        .flatMap(any -> copy.trouble())
+                                        .orElse("its leader at the source has not confirmed the fence yet"));
                     }
                 }
             }
@@ -191,7 +194,9 @@ public final class Reversal {
 
     private void join(List<StoredLinkedTopic> topics, Copies copies, Cluster cluster) {
         ChangeLinksCommand.Builder command = ChangeLinksCommand.newBuilder();
-        command.getResumeBuilder().setLink(other.getName()).setStandby(other.getStandby())
+        command.getResumeBuilder()
+                .setLink(other.getName())
+                .setStandby(other.getStandby())
                 .setHighestOffset(theirs.values().stream()
                         .flatMap(topic -> topic.getPartitionsList().stream())
                         .mapToLong(LinkedPartition::getNextOffset)
@@ -200,8 +205,8 @@ public final class Reversal {
         for (StoredLinkedTopic topic : topics) {
             List<Copies.Copy> own = copies.of(topic);
             LinkedTopic promoted = theirs.getOrDefault(topic.getTopic(), LinkedTopic.getDefaultInstance());
-            Optional<UncopiedTopic> uncopied = uncopied(topic, own, promoted)
-                    .filter(found -> !found.getMayStay() || !kept.contains(found));
+            Optional<UncopiedTopic> uncopied =
+                    uncopied(topic, own, promoted).filter(found -> !found.getMayStay() || !kept.contains(found));
             Topic found = cluster.topics().get(topic.getTopic());
             if (uncopied.isPresent()) {
                 response.addUncopied(uncopied.get());
@@ -209,9 +214,8 @@ public final class Reversal {
                 obstacles.add("the other cluster does not show topic \"" + topic.getTopic()
                         + "\"; allow the login to describe it");
             } else {
-                StoredLinkedTopic.Builder joined = topic.toBuilder()
-                        .setSourceTopicId(found.id())
-                        .setCompleteMs(promoted.getPromotedMs());
+                StoredLinkedTopic.Builder joined =
+                        topic.toBuilder().setSourceTopicId(found.id()).setCompleteMs(promoted.getPromotedMs());
                 promoted.getPartitionsList().forEach(ends -> joined.addJoinsBuilder()
                         .setRecordsEnd(ends.getRecordsEnd())
                         .setNextOffset(ends.getNextOffset()));

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
-import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.copy.PartitionCopier.Phase;
 import io.quorate.node.links.source.Source;

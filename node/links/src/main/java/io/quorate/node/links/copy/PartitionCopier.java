@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.Freshness;
-import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
-import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.source.Source;
 import io.quorate.node.links.source.SourceCalls.Cluster;
@@ -85,7 +85,13 @@ final class PartitionCopier {
     private OptionalLong stalledSinceNanos = OptionalLong.empty();
 
     /** @param onIdle runs whenever a step has ended */
-    PartitionCopier(NodeContext node, GroupName name, StoredLinkedTopic topic, boolean isFenced, Source source, Runnable onIdle) {
+    PartitionCopier(
+            NodeContext node,
+            GroupName name,
+            StoredLinkedTopic topic,
+            boolean isFenced,
+            Source source,
+            Runnable onIdle) {
         this.node = node;
         this.name = name;
         this.topic = topic;
@@ -153,20 +159,22 @@ final class PartitionCopier {
         StoredLinkedTopic.Join join = name.partition() < topic.getJoinsCount()
                 ? topic.getJoins(name.partition())
                 : StoredLinkedTopic.Join.getDefaultInstance();
-        step(new LinkStep.Follow(number(), topic.getSourceTopicId(), join.getRecordsEnd(), join.getNextOffset()), () -> {
-            LinkState state = progress.state();
-            if (state.isReleased() || !state.halt().isEmpty()) {
-                end(state.isReleased() ? "it was promoted before a recovery or a restore" : state.halt());
-            } else if (isFenced) {
-                node.partitions()
-                        .tail(
-                                name,
-                                Freshness.of(ReadConsistency.LEADER),
-                                tail -> tail.ifOkOrElse(this::onFenced, this::onOwnRefusal));
-            } else {
-                goTo(isChecked ? Phase.READY : Phase.UNPLACED);
-            }
-        });
+        step(
+                new LinkStep.Follow(number(), topic.getSourceTopicId(), join.getRecordsEnd(), join.getNextOffset()),
+                () -> {
+                    LinkState state = progress.state();
+                    if (state.isReleased() || !state.halt().isEmpty()) {
+                        end(state.isReleased() ? "it was promoted before a recovery or a restore" : state.halt());
+                    } else if (isFenced) {
+                        node.partitions()
+                                .tail(
+                                        name,
+                                        Freshness.of(ReadConsistency.LEADER),
+                                        tail -> tail.ifOkOrElse(this::onFenced, this::onOwnRefusal));
+                    } else {
+                        goTo(isChecked ? Phase.READY : Phase.UNPLACED);
+                    }
+                });
     }
 
     /** A transaction that was open at the fence may still commit its records. */
@@ -175,7 +183,6 @@ final class PartitionCopier {
         trouble = isChecked ? "" : "a transaction is open at the source; let its producer finish, or abort it there";
         pause(isChecked ? PAUSE_MILLIS : SHORT_PAUSE_MILLIS);
     }
-
 
     private void step(LinkStep step, Runnable then) {
         node.partitions()

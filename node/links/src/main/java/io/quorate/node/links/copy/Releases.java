@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
-import java.util.function.Consumer;
-import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.Partitions;
 import io.quorate.node.replication.link.LinkProgress;
@@ -13,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -49,7 +49,8 @@ public final class Releases {
     private void release(Attached attached, StoredLinkedTopic topic) {
         Runnable release = () -> step(
                 attached,
-                new LinkStep.Release(attached.number(), topic.getEndOffsets(attached.name().partition())),
+                new LinkStep.Release(
+                        attached.number(), topic.getEndOffsets(attached.name().partition())),
                 progress -> begun.replace(attached, Optional.of(progress)));
         if (topic.getAttachments() == 0) {
             release.run();

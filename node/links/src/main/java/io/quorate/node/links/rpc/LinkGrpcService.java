@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.rpc;
 
-import io.quorate.v1.ReverseLinkRequest;
-import io.quorate.v1.ReverseLinkResponse;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.links.service.LinkApi;
 import io.quorate.node.protocol.rpc.Answers;
@@ -17,6 +15,8 @@ import io.quorate.v1.ListLinksRequest;
 import io.quorate.v1.ListLinksResponse;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
 
 /** Implements {@code quorate.v1.LinkService} behind the door. Event loop only. */
 final class LinkGrpcService extends LinkServiceGrpc.LinkServiceImplBase {

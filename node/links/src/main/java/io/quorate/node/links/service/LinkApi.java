@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.service;
 
-import io.quorate.v1.ReverseLinkRequest;
-import io.quorate.v1.ReverseLinkResponse;
 import io.quorate.node.api.Result;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.access.ServiceApi;
@@ -12,6 +10,8 @@ import io.quorate.v1.DeleteLinkRequest;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
 import java.util.List;
 import java.util.function.Consumer;
 

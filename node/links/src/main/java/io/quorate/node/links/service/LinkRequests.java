@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.service;
 
-import java.util.function.BiConsumer;
-import io.quorate.node.links.control.Reversal;
-import io.quorate.v1.ReverseLinkRequest;
-import io.quorate.v1.ReverseLinkResponse;
-import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.control.LinkLeader;
 import io.quorate.node.links.control.LinkPlan;
+import io.quorate.node.links.control.Reversal;
 import io.quorate.node.links.source.LinkSources;
 import io.quorate.node.links.source.Source;
 import io.quorate.node.text.PlainName;
@@ -25,8 +22,11 @@ import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkSelection;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -100,8 +100,9 @@ final class LinkRequests implements LinkApi {
 
     private <T> void withSource(String name, Consumer<Result<T>> answer, BiConsumer<Source, Consumer<Result<T>>> work) {
         if (isPlanning) {
-            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned or reversed")
-                    .retryAfter(RETRY_MILLIS)));
+            answer.accept(
+                    new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned or reversed")
+                            .retryAfter(RETRY_MILLIS)));
             return;
         }
         isPlanning = true;
@@ -164,7 +165,8 @@ final class LinkRequests implements LinkApi {
         if (request.getSkipOffsets() < 0 || (request.getSkipOffsets() > 0 && !request.getForce())) {
             answer.accept(new Result.Refused<>(invalid(
                             "skip_offsets",
-                            "skip_offsets is " + request.getSkipOffsets() + "; it needs force, and must not be negative")
+                            "skip_offsets is " + request.getSkipOffsets()
+                                    + "; it needs force, and must not be negative")
                     .orElseThrow()));
             return;
         }
@@ -190,10 +192,9 @@ final class LinkRequests implements LinkApi {
                         refusal -> answer.accept(new Result.Refused<>(refusal)),
                         () -> whenLeading(
                                 answer,
-                                () -> withSource(
-                                        link.getName(),
-                                        answer,
-                                        (source, done) -> new Reversal(node, source, request, leaders, done).start())));
+                                () -> withSource(link.getName(), answer, (source, done) -> new Reversal(
+                                                node, source, request, leaders, done)
+                                        .start())));
     }
 
     @Override

@@ -169,7 +169,9 @@ public final class LinkPlan {
             return Optional.empty();
         }
         Optional<Refusal> refusal = whyTooHigh(release.offset())
-                .or(() -> link.wasLinked() ? whyNotFollowing(release.number()) : follow(new LinkStep.Follow(release.number(), "")));
+                .or(() -> link.wasLinked()
+                        ? whyNotFollowing(release.number())
+                        : follow(new LinkStep.Follow(release.number(), "")));
         if (refusal.isEmpty()) {
             skipTo(release.offset());
             change(link.released());

@@ -1,32 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import org.junit.jupiter.api.BeforeEach;
-import io.quorate.node.api.ClusterView;
-import java.util.function.Consumer;
-import org.junit.jupiter.api.DisplayName;
-import java.time.Instant;
-import io.quorate.node.links.service.LinkApi;
-import java.util.List;
-import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import io.quorate.v1.PromoteLinkRequest;
-import io.quorate.v1.PromoteLinkResponse;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Result;
-import org.junit.jupiter.api.Test;
-import io.quorate.node.api.TopicSettings;
-import io.quorate.node.virtual.VirtualCluster;
-import io.quorate.node.virtual.VirtualGroup;
-import io.quorate.node.virtual.VirtualNode;
-import io.quorate.node.api.TopicPartition;
-import io.quorate.node.virtual.VirtualCluster.Answer;
-
 import static io.quorate.node.virtual.VirtualCluster.plain;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.links.service.LinkApi;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualCluster.Answer;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 
 @DisplayName("A forced promotion")
 class ForcedPromotionTest {
@@ -75,7 +75,8 @@ class ForcedPromotionTest {
         source.isDown = true;
 
         String risks = risks();
-        assertTrue(risks.contains("until " + Instant.ofEpochMilli(linked.describe().getCopiedUntilMs())), risks);
+        assertTrue(
+                risks.contains("until " + Instant.ofEpochMilli(linked.describe().getCopiedUntilMs())), risks);
         assertTrue(risks.contains("known to be missing: 3;") && risks.contains("may be torn"), risks);
         assertFalse(linked.describe().getPromoted());
 
@@ -85,14 +86,16 @@ class ForcedPromotionTest {
         assertEquals(Map.of(0L, "a", 1L, "b", 5 + BILLION, "here"), linked.records("orders", 0));
         assertEquals(Map.of("orders/0", 1L), linked.offsets("billing"));
         assertEquals(
-                List.of(2L), new VirtualGroup(cluster, "billing").commit(ORDERS, 2).value());
+                List.of(2L),
+                new VirtualGroup(cluster, "billing").commit(ORDERS, 2).value());
     }
 
     @Test
     @DisplayName("leaves one hole, however often it is repeated, and whichever leader finishes it")
     void repeated() {
         source.isDown = true;
-        linked.tryPromotion(request -> request.setForce(true).setSkipOffsets(10)).value();
+        linked.tryPromotion(request -> request.setForce(true).setSkipOffsets(10))
+                .value();
 
         restartAll();
         linked.promote(request -> request.setForce(true).setSkipOffsets(500));
@@ -160,7 +163,9 @@ class ForcedPromotionTest {
     void badSkip() {
         assertEquals(
                 Reason.INVALID_ARGUMENT,
-                linked.tryPromotion(request -> request.setSkipOffsets(5)).refusal().reason());
+                linked.tryPromotion(request -> request.setSkipOffsets(5))
+                        .refusal()
+                        .reason());
         assertEquals(
                 Reason.INVALID_ARGUMENT,
                 linked.tryPromotion(request -> request.setForce(true).setSkipOffsets(-1))

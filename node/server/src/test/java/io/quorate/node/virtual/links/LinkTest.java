@@ -1,27 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import java.util.ArrayList;
-import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.links.service.LinkApi;
-import io.quorate.node.replication.link.LinkProgress;
-import io.quorate.node.replication.link.LinkStep;
-import io.quorate.node.api.LostRecords;
-import io.quorate.node.cluster.service.NodeContext;
-import io.quorate.v1.PromoteLinkRequest;
-import java.util.Set;
-import org.junit.jupiter.params.provider.ValueSource;
 import static io.quorate.node.virtual.VirtualCluster.plain;
 import static io.quorate.node.virtual.links.LinkedCluster.stateOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.service.LinkApi;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.link.LinkProgress;
+import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;
@@ -32,10 +28,13 @@ import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkSelection;
 import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.LinkedTopic.State;
+import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -46,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A link")
 class LinkTest {
@@ -192,12 +192,9 @@ class LinkTest {
     @Test
     @DisplayName("has no trouble when another partition fills the fetch for a comparison")
     void fullFetch() {
-        orders.add(Kind.COMMITTED, "k", "x".repeat(3_000));
-        source.create("other", 1).logs.get(0).add(Kind.COMMITTED, "k", "x".repeat(3_000));
-        IntStream.range(0, 2).forEach(number -> source.create("more" + number, 1)
-                .logs
-                .get(0)
-                .add(Kind.COMMITTED, "k", "x".repeat(3_000)));
+        IntStream.range(0, 4)
+                .forEach(number ->
+                        source.create("more" + number, 1).logs.get(0).add(Kind.COMMITTED, "k", "x".repeat(3_000)));
         linked.create(request -> request.setMaxBytesPerSecond(1_000)).value();
         linked.awaitCopied();
 
@@ -217,7 +214,12 @@ class LinkTest {
     void acceptsNoLoss() {
         linked.follow();
         NodeContext leader = linked.leader(ORDERS).sources().node();
-        long groupId = leader.registry().topic("orders").orElseThrow().partitions().get(0).groupId();
+        long groupId = leader.registry()
+                .topic("orders")
+                .orElseThrow()
+                .partitions()
+                .get(0)
+                .groupId();
         GroupName name = new GroupName(groupId, "orders", 0);
         Answer<LinkProgress> released = new Answer<>();
         leader.partitions().link(name, new LinkStep.Release(groupId, 0), released::take);
@@ -547,7 +549,11 @@ class LinkTest {
         cluster.all().forEach(node -> node.slowDisk(20_000_000));
 
         VirtualCluster.valueOf(cluster.metadataLeader().api().service(LinkApi.class))
-                .promote(PromoteLinkRequest.newBuilder().setLink(LinkedCluster.LINK).build(), state -> {});
+                .promote(
+                        PromoteLinkRequest.newBuilder()
+                                .setLink(LinkedCluster.LINK)
+                                .build(),
+                        state -> {});
         cluster.run(delayMillis);
         answers.get(0).run();
         linked.promote(request -> request);

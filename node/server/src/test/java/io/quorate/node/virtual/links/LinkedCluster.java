@@ -1,27 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
-import io.quorate.node.api.Freshness;
-import io.quorate.node.links.source.LinkSources;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.virtual.TransactionalWriter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.groups.api.GroupOffsets;
 import io.quorate.node.links.service.LinkApi;
+import io.quorate.node.links.source.LinkSources;
 import io.quorate.node.server.features.Plugins;
+import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;
@@ -43,6 +41,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;

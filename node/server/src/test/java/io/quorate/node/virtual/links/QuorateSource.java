@@ -17,8 +17,8 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.groups.api.GroupDescription.Summary;
 import io.quorate.node.groups.api.GroupOffsets;
 import io.quorate.node.links.source.SourceCalls;
-import io.quorate.node.seam.EventLoop;
 import io.quorate.node.replication.link.LinkStep;
+import io.quorate.node.seam.EventLoop;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
@@ -281,7 +281,8 @@ final class QuorateSource implements SourceCalls {
                 result -> answer.accept(result instanceof Result.Ok ? result : refused(Reason.SOURCE_UNAVAILABLE)));
     }
 
-    private void readRest(List<Summary> left, Set<String> topics, List<Group> found, Consumer<Result<List<Group>>> done) {
+    private void readRest(
+            List<Summary> left, Set<String> topics, List<Group> found, Consumer<Result<List<Group>>> done) {
         if (left.isEmpty()) {
             done.accept(new Result.Ok<>(found));
             return;

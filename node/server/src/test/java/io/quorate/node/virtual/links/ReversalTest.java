@@ -1,28 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
-import java.util.function.Function;
-import io.quorate.v1.LinkDescription;
-import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.quorate.v1.PromoteLinkRequest;
-import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.Result;
-import io.quorate.v1.ReverseLinkRequest;
-import io.quorate.v1.ReverseLinkResponse;
-import java.util.Set;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.ValueSource;
-import io.quorate.node.virtual.VirtualCluster;
-import io.quorate.node.virtual.VirtualGroup;
-import io.quorate.node.virtual.VirtualNode;
-import io.quorate.node.api.TopicPartition;
-import io.quorate.node.virtual.TransactionalWriter;
-
 import static io.quorate.node.virtual.links.TwoRegions.ORDERS;
 import static io.quorate.node.virtual.links.TwoRegions.TABLE;
 import static io.quorate.node.virtual.links.TwoRegions.append;
@@ -30,6 +8,31 @@ import static io.quorate.node.virtual.links.TwoRegions.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.StoredBatch;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.virtual.TransactionalWriter;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A reversal")
 class ReversalTest {
@@ -88,12 +91,14 @@ class ReversalTest {
         assertEquals(OptionalLong.empty(), write(east, ORDERS, "refused"));
         assertEquals(
                 Reason.TOPIC_LINKED,
-                new VirtualGroup(east.cluster, "billing").commit(ORDERS, 1).refusal().reason());
+                new VirtualGroup(east.cluster, "billing")
+                        .commit(ORDERS, 1)
+                        .refusal()
+                        .reason());
         assertEquals(Map.of("orders/0", 2L), west.offsets("billing"));
         assertEquals(2, append(west, ORDERS, "c"));
         new VirtualGroup(west.cluster, "billing").commit(ORDERS, 3).value();
         regions.awaitCopied(east);
-        assertTrue(east.describe().getStandby());
         assertEquals(List.of(), east.describe().getTroublesList());
 
         regions.reverse(east).finish();
@@ -107,7 +112,8 @@ class ReversalTest {
     }
 
     @Test
-    @DisplayName("leaves no writer when it is interrupted, also after a crash, and cannot be finished on the wrong side")
+    @DisplayName(
+            "leaves no writer when it is interrupted, also after a crash, and cannot be finished on the wrong side")
     void interrupted() {
         fenceEast();
         east.cluster.all().forEach(VirtualNode::crash);
@@ -146,6 +152,24 @@ class ReversalTest {
         assertHas(refusal.apply(link.toBuilder().setClusterId("test")), "the same id");
 
         assertEquals(1, append(east, ORDERS, "b"));
+    }
+
+    @Test
+    @DisplayName("lets users and rules follow only after the fence has ended")
+    void standby() {
+        UnaryOperator<LinkDescription> asStandby =
+                link -> link.toBuilder().setStandby(true).build();
+        regions.reverse(west).askSource(asStandby.apply(west.describe())).value();
+        assertFalse(east.describe().getStandby());
+        fenceEast();
+        west.promote(request -> request);
+
+        assertTrue(regions.reverse(west)
+                .askSource(asStandby.apply(west.describe()))
+                .value()
+                .getDone());
+
+        assertTrue(east.describe().getStandby());
     }
 
     @Test
@@ -209,6 +233,8 @@ class ReversalTest {
         long id = idOf(east, "orders");
         split(0);
         long offset = append(west, ORDERS, "new");
+        VirtualCluster.Collected reader =
+                VirtualCluster.open(east.cluster.lastingLeader(ORDERS), ORDERS, VirtualCluster.follow(2));
 
         regions.reverseAndKeep(west).finish();
         regions.awaitCopied(east);
@@ -216,6 +242,9 @@ class ReversalTest {
         assertEquals(Set.of("lost", "lost value"), regions.saved);
         assertEquals(id, idOf(east, "orders"));
         assertEquals(Map.of(0L, "a", 1L, "lost", offset, "new"), east.records("orders", 0));
+        assertEquals(
+                List.of(offset),
+                reader.entries.stream().map(StoredBatch::baseOffset).toList());
         assertEquals(Map.of(0L, "t"), east.records("table", 0));
         assertEquals(List.of(), east.describe().getTroublesList());
         regions.reverse(east).finish();
@@ -240,6 +269,26 @@ class ReversalTest {
         regions.awaitCopied(east);
         regions.assertEqual();
         assertEquals(Set.of("lost", "lost value", "beyond"), regions.saved);
+    }
+
+    @Test
+    @DisplayName("saves a whole topic whose copy had halted, and copies it anew")
+    void halted() {
+        east.cluster.delete("orders").value();
+        east.cluster.create("orders", 2, 0, 0).value();
+        append(east, ORDERS, "other");
+        west.awaitTrouble("created it again");
+        TwoRegions.Command command = regions.reverseAndKeep(west);
+        assertFalse(command.finishes(2));
+        assertHas(command.reasons, "has halted");
+        assertEquals(Optional.empty(), east.find());
+
+        west.promote(request -> request.setForce(true));
+        command.finish();
+
+        regions.awaitCopied(east);
+        regions.assertEqual();
+        assertEquals(Set.of("other"), regions.saved);
     }
 
     @Test

@@ -1,37 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import java.util.function.Consumer;
-import org.junit.jupiter.api.DisplayName;
-import io.quorate.node.links.service.LinkApi;
-import io.quorate.v1.LinkDescription;
-import java.util.List;
-import java.util.stream.LongStream;
-import java.util.Map;
-import org.junit.jupiter.params.provider.MethodSource;
-import java.util.Optional;
-import java.util.OptionalLong;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.quorate.raft.Prng;
-import io.quorate.v1.PromoteLinkRequest;
-import io.quorate.v1.ReverseLinkRequest;
-import io.quorate.v1.ReverseLinkResponse;
-import java.util.Set;
-import java.util.SortedMap;
-import org.junit.jupiter.api.Tag;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import io.quorate.node.virtual.VirtualGroup;
-import io.quorate.node.virtual.VirtualNode;
-import io.quorate.node.api.TopicPartition;
-import io.quorate.node.virtual.VirtualCluster.Answer;
-import io.quorate.v1.LinkedTopic.State;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.links.service.LinkApi;
+import io.quorate.node.virtual.VirtualCluster.Answer;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.raft.Prng;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkedTopic.State;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Draws what an operator does to two clusters, while producers try both. Odd stories have forced promotions. {@code -Dstories=200}
@@ -71,7 +71,9 @@ class SwitchStoriesTest {
         prng = new Prng(seed);
         mayForce = seed % 2 == 1;
         TwoRegions.PARTITIONS.forEach(partition -> acknowledged.put(partition, new TreeMap<>()));
-        new VirtualGroup(regions.east.cluster, GROUP).commit(TwoRegions.ORDERS, 0).value();
+        new VirtualGroup(regions.east.cluster, GROUP)
+                .commit(TwoRegions.ORDERS, 0)
+                .value();
         regions.link();
 
         for (int step = 0; step < STEPS; step++) {
@@ -106,7 +108,9 @@ class SwitchStoriesTest {
     }
 
     private void commit(LinkedCluster side, long offset) {
-        if (!new VirtualGroup(side.cluster, GROUP).commit(TwoRegions.ORDERS, offset).isRefused()) {
+        if (!new VirtualGroup(side.cluster, GROUP)
+                .commit(TwoRegions.ORDERS, offset)
+                .isRefused()) {
             commits.clear();
         }
         commits.add(offset);
@@ -118,7 +122,7 @@ class SwitchStoriesTest {
             case 0 -> crash(side, side.cluster.node(1 + prng.nextInt(3)));
             case 1 -> regions.isCut = prng.nextInt(3) == 0;
             case 2 -> force(side, link);
-            case 3 -> side.create(request -> request.setStandby(true).setDryRun(!hasAllTopics(side)));
+            case 3 -> side.create(request -> request.setDryRun(!hasAllTopics(side)));
             case 4 -> {
                 // A standby may be promoted like this only after its operator has stopped the producers.
                 boolean isHarmless = link.isEmpty() || link.get().getFenced();
@@ -132,7 +136,8 @@ class SwitchStoriesTest {
             }
             case 6 -> link.ifPresent(found -> interruptReversal(side, found));
             default -> {
-                TwoRegions.Command command = prng.nextInt(2) == 0 ? regions.reverse(side) : regions.reverseAndKeep(side);
+                TwoRegions.Command command =
+                        prng.nextInt(2) == 0 ? regions.reverse(side) : regions.reverseAndKeep(side);
                 for (int steps = 1 + prng.nextInt(5); steps > 0 && !finishesNow(command); steps--) {
                     produce();
                 }

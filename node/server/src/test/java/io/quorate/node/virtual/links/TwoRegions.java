@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import io.quorate.node.api.ClusterView;
-import java.util.function.Consumer;
-import io.quorate.node.virtual.VirtualNode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.AppendTarget;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualCluster.Append;
+import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.log.Payload;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkedTopic;
@@ -31,6 +30,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** Two clusters in one virtual time that reach each other, and an operator. At first, west is the standby of east. */
 final class TwoRegions {
@@ -70,7 +70,7 @@ final class TwoRegions {
     }
 
     void link() {
-        assertTrue(west.create(request -> request.setStandby(true)).value().getCreated());
+        assertTrue(west.create(request -> request).value().getCreated());
         awaitCopied(west);
     }
 
@@ -80,8 +80,8 @@ final class TwoRegions {
                 "the copy",
                 link -> link.getCopiedUntilMs() > nowMillis
                         && PARTITIONS.stream()
-                                .allMatch(each ->
-                                        LinkedCluster.stateOf(link, each.topic()) == LinkedTopic.State.STATE_FOLLOWING));
+                                .allMatch(each -> LinkedCluster.stateOf(link, each.topic())
+                                        == LinkedTopic.State.STATE_FOLLOWING));
     }
 
     /** Returns the offset of the record; empty if the cluster has not acknowledged it. Its key is its value. */
@@ -132,8 +132,10 @@ final class TwoRegions {
 
         /** Makes only the call at the source. */
         Answer<ReverseLinkResponse> askSource(LinkDescription link) {
-            ReverseLinkRequest request =
-                    ReverseLinkRequest.newBuilder().setLink(link).addAllKept(kept).build();
+            ReverseLinkRequest request = ReverseLinkRequest.newBuilder()
+                    .setLink(link)
+                    .addAllKept(kept)
+                    .build();
             return source.ask((links, answer) -> links.reverse(request, answer));
         }
 
@@ -155,7 +157,8 @@ final class TwoRegions {
             if (state.getDone()) {
                 here.delete().value();
             } else if (state.getFenced() && !link.get().getPromoted()) {
-                Answer<PromoteLinkResponse> promotion = here.tryPromotion(request -> request.setFence(fence(link.get())));
+                Answer<PromoteLinkResponse> promotion =
+                        here.tryPromotion(request -> request.setFence(fence(link.get())));
                 reasons = promotion.isRefused()
                         ? promotion.refusal().message()
                         : promotion.value().getObstaclesList().toString();

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.cli.CliUnderTest.Ran;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.base.LoopbackPorts;
+import io.quorate.cli.base.Pause;
+import io.quorate.client.ClientConfig;
+import io.quorate.client.QuorateClient;
+import io.quorate.client.link.LinkInfo;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.server.QuorateServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("sockets")
+@Timeout(300)
+@DisplayName("Between two real clusters")
+class LinkSwitchTest {
+    private static final Pattern RECORD = Pattern.compile("\"offset\":(\\d+),.*\"value\":\"(\\w+)\"");
+
+    private final List<QuorateServer> servers = new ArrayList<>();
+    private Path directory;
+    private String east;
+    private String west;
+
+    @BeforeEach
+    void start(@TempDir Path temporary) throws Exception {
+        directory = temporary;
+        List<Integer> kafka = LoopbackPorts.check(List.of(0, 0));
+        east = start("east", kafka.get(0), kafka.get(1));
+        west = start("west", kafka.get(1), kafka.get(0));
+        ok(east, "topic create orders --partitions 1");
+        append(east, "a");
+        ok(east, "read orders --group billing");
+        ok(west, "link create dr --all-topics");
+        awaitCopied(west);
+    }
+
+    private String start(String name, int kafkaPort, int otherKafkaPort) throws Exception {
+        Path sources = Files.createDirectories(directory.resolve(name + "-sources"));
+        Files.writeString(sources.resolve("dr.properties"), "bootstrap.servers=127.0.0.1:" + otherKafkaPort + "\n");
+        QuorateServer server = OneNode.start(
+                directory.resolve(name),
+                Map.of(
+                        "QUORATE_CLUSTER_ID",
+                        name,
+                        "QUORATE_KAFKA_LISTEN",
+                        "127.0.0.1:" + kafkaPort,
+                        "QUORATE_LINKS_SOURCES_DIR",
+                        sources.toString()));
+        servers.add(server);
+        String address = "127.0.0.1:" + server.clientPort();
+        OneNode.awaitFeature(ClientConfig.of(address), Feature.LINKS);
+        return address;
+    }
+
+    @AfterEach
+    void stop() {
+        servers.forEach(QuorateServer::close);
+    }
+
+    private CliUnderTest at(String address) {
+        return new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", address));
+    }
+
+    private static Ran ok(CliUnderTest cli, String line) {
+        Ran ran = cli.run((line + " --timeout 2m").split(" ", -1));
+        assertEquals(ExitCode.OK, ran.exitCode(), ran.out() + ran.err());
+        return ran;
+    }
+
+    private Ran ok(String address, String line) {
+        return ok(at(address), line);
+    }
+
+    private void append(String address, String value) {
+        ok(at(address).withInput(value + "\n"), "append orders");
+    }
+
+    private static List<String> recordsIn(String json) {
+        return RECORD.matcher(json)
+                .results()
+                .map(found -> found.group(1) + "=" + found.group(2))
+                .toList();
+    }
+
+    private List<String> records(String address) {
+        return recordsIn(ok(address, "read orders -o json").out());
+    }
+
+    private List<String> saved() throws IOException {
+        List<String> records = new ArrayList<>();
+        try (Stream<Path> files = Files.list(directory.resolve("quorate-uncopied/orders"))) {
+            for (Path file : files.toList()) {
+                records.addAll(recordsIn(Files.readString(file)));
+            }
+        }
+        return records;
+    }
+
+    private static void awaitCopied(String address) {
+        Instant now = Instant.now();
+        try (QuorateClient client = QuorateClient.connect(ClientConfig.of(address))) {
+            for (LinkInfo link = client.links().describe("dr");
+                    link.copiedUntil().filter(now::isBefore).isEmpty()
+                            || link.topics().stream().noneMatch(topic -> topic.state() == LinkInfo.State.FOLLOWING);
+                    link = client.links().describe("dr")) {
+                Pause.millis(50);
+            }
+        }
+    }
+
+    private static void assertSays(String words, String text) {
+        assertTrue(text.contains(words), text);
+    }
+
+    @Test
+    @DisplayName("reverse switches there and back, asks first, may be repeated, and refuses the wrong source")
+    void planned() {
+        String toWest = "link reverse dr --source-bootstrap " + east;
+        Ran declined = at(west).typed("n\n").run(toWest.split(" ", -1));
+        assertSays("this ends the writes to 1 topic of cluster east", declined.err());
+        assertSays("NOT_CONFIRMED", declined.err());
+        assertSays("nothing was changed", ok(west, toWest + " --dry-run").out());
+        assertSays(
+                "name the source of the link",
+                at(west).run("link", "reverse", "dr", "--source-bootstrap", west)
+                        .err());
+        assertSays(
+                "nothing was changed, because link dr of the other cluster copies this one",
+                ok(east, "link reverse dr --source-bootstrap " + west).err());
+        assertEquals(
+                ExitCode.NOT_FOUND,
+                at(west).run("link", "reverse", "typo", "--source-bootstrap", east)
+                        .exitCode());
+        append(east, "b");
+
+        ok(west, toWest);
+        assertSays("applications can write here", ok(west, toWest).out());
+        append(west, "c");
+        assertEquals("b\nc\n", ok(west, "read orders --group billing").out());
+        ok(east, "link reverse dr --source-bootstrap " + west);
+        append(east, "d");
+
+        assertEquals("d\n", ok(east, "read orders --group billing").out());
+        awaitCopied(west);
+        assertEquals(List.of("0=a", "1=b", "2=c", "3=d"), records(west));
+        assertFalse(Files.exists(directory.resolve("quorate-uncopied")));
+    }
+
+    private void split() {
+        assertSays("may be torn", ok(west, "link promote dr --force --skip 100").err());
+        append(east, "lost");
+        append(west, "new");
+    }
+
+    @Test
+    @DisplayName("reverse --keep saves what a forced promotion has lost, and leaves it in the hole")
+    void kept() throws IOException {
+        split();
+
+        assertSays(
+                "saved 1 record of orders",
+                ok(west, "link reverse dr --keep --source-bootstrap " + east).err());
+
+        awaitCopied(east);
+        assertEquals(List.of("1=lost"), saved());
+        assertEquals(List.of("0=a", "1=lost", "101=new"), records(east));
+    }
+
+    @Test
+    @DisplayName("reverse deletes a topic only after it has saved its lost records, and then copies it anew")
+    void copiedAnew() throws IOException {
+        split();
+        String reverse = "link reverse dr --source-bootstrap " + east;
+        Files.writeString(directory.resolve("file"), "");
+
+        assertSays(
+                "NOT_SAVED",
+                at(west).run((reverse + " --save-in file").split(" ", -1)).err());
+        Ran declined = at(west).typed("y\nn\n").run(reverse.split(" ", -1));
+        assertSays("this deletes the topic orders", declined.err());
+        assertEquals(List.of("0=a", "1=lost"), records(east));
+        ok(west, reverse);
+
+        awaitCopied(east);
+        assertEquals(List.of("1=lost"), saved());
+        assertEquals(List.of("0=a", "101=new"), records(east));
+    }
+
+    @Test
+    @DisplayName("reverse saves a whole partition whose history has changed since its copy")
+    void otherHistory() throws IOException {
+        split();
+        ok(east, "topic delete orders");
+        ok(east, "topic create orders --partitions 1");
+        append(east, "x\ny");
+
+        ok(west, "link reverse dr --source-bootstrap " + east);
+
+        assertEquals(List.of("0=x", "1=y"), saved());
+    }
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.cluster.metadata;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.quorate.internal.v1.ChangeLinksCommand;
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.v1.LinkSelection;
+import java.util.HexFormat;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("Links in the registry")
+class StoredLinksTest {
+    private static void assertBytes(String hex, MessageLite.Builder builder) throws InvalidProtocolBufferException {
+        MessageLite message = builder.build();
+        assertEquals(hex, HexFormat.of().formatHex(message.toByteArray()));
+        assertEquals(
+                message, message.getParserForType().parseFrom(HexFormat.of().parseHex(hex)));
+    }
+
+    @Test
+    @DisplayName("keep the bytes of a link")
+    void link() throws InvalidProtocolBufferException {
+        assertBytes(
+                "0a016c" + "120163" // name, source
+                        + "1a0b0801120174" + "1a0170" + "220178" // selection
+                        + "2005" + "2a0166" + "3001" + "3801" // rate, finished topic, promoted, standby
+                        + "4001" + "4a0172" + "5009", // fenced, reserved topic, highest offset
+                StoredLink.newBuilder()
+                        .setName("l")
+                        .setSourceClusterId("c")
+                        .setSelection(LinkSelection.newBuilder()
+                                .setAllTopics(true)
+                                .addTopics("t")
+                                .addPrefixes("p")
+                                .addExcludedTopics("x"))
+                        .setMaxBytesPerSecond(5)
+                        .addFinishedTopics("f")
+                        .setPromoted(true)
+                        .setStandby(true)
+                        .setFenced(true)
+                        .addReservedTopics("r")
+                        .setHighestOffset(9));
+    }
+
+    @Test
+    @DisplayName("keep the bytes of a topic")
+    void topic() throws InvalidProtocolBufferException {
+        assertBytes(
+                "0a0174" + "12016c" + "1807" + "220169" + "2804" // name, link, group id, source's id, stage
+                        + "32020809" + "380a" + "4001" // ends, time of the tombstones, their doubt
+                        + "4802" + "520408031004" // attachments, join
+                        + "580b" + "62010c" // copied until, source's ends
+                        + "6801" + "7001" + "7a0106", // forced, may differ, ends of the records
+                StoredLinkedTopic.newBuilder()
+                        .setTopic("t")
+                        .setLink("l")
+                        .setGroupId(7)
+                        .setSourceTopicId("i")
+                        .setStage(StoredLinkedTopic.Stage.STAGE_PROMOTED)
+                        .addEndOffsets(8)
+                        .addEndOffsets(9)
+                        .setCompleteMs(10)
+                        .setMayLackTombstones(true)
+                        .setAttachments(2)
+                        .addJoins(StoredLinkedTopic.Join.newBuilder()
+                                .setRecordsEnd(3)
+                                .setNextOffset(4))
+                        .setCopiedUntilMs(11)
+                        .addSourceEnds(12)
+                        .setForced(true)
+                        .setMayDiffer(true)
+                        .addRecordsEnds(6));
+    }
+
+    @Test
+    @DisplayName("keep the bytes of their changes")
+    void changes() throws InvalidProtocolBufferException {
+        StoredLink link = StoredLink.newBuilder().setName("l").build();
+        StoredLinkedTopic topic = StoredLinkedTopic.newBuilder().setTopic("t").build();
+
+        assertBytes("0a030a016c", ChangeLinksCommand.newBuilder().setCreate(link));
+        assertBytes("12016c", ChangeLinksCommand.newBuilder().setDelete("l"));
+        assertBytes(
+                "1a08" + "0a030a0174" + "12016c",
+                ChangeLinksCommand.newBuilder()
+                        .setAdvance(ChangeLinksCommand.Topics.newBuilder()
+                                .addTopics(topic)
+                                .setPromotedLink("l")));
+        assertBytes("22030a016c", ChangeLinksCommand.newBuilder().setFence(link));
+        assertBytes(
+                "2a0c" + "0a016c" + "1001" + "1a030a0174" + "2009",
+                ChangeLinksCommand.newBuilder()
+                        .setResume(ChangeLinksCommand.Resume.newBuilder()
+                                .setLink("l")
+                                .setStandby(true)
+                                .addTopics(topic)
+                                .setHighestOffset(9)));
+    }
+}
