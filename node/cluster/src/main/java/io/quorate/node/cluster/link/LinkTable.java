@@ -216,7 +216,7 @@ public final class LinkTable {
             return Optional.of(Refusal.of(
                             Reason.LINK_EXISTS,
                             "the source has a link \"" + link.getName()
-                                    + "\" of its own; finish its promotion, and delete it")
+                                    + "\" of its own; delete it there, after the promotion of its topics")
                     .with("link", link.getName()));
         }
         return link.getReservedTopicsList().stream()

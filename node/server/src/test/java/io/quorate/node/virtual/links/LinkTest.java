@@ -192,9 +192,9 @@ class LinkTest {
     @Test
     @DisplayName("has no trouble when another partition fills the fetch for a comparison")
     void fullFetch() {
-        IntStream.range(0, 4)
+        IntStream.range(0, 18)
                 .forEach(number ->
-                        source.create("more" + number, 1).logs.get(0).add(Kind.COMMITTED, "k", "x".repeat(3_000)));
+                        source.create("more" + number, 1).logs.get(0).add(Kind.COMMITTED, "k", "x".repeat(1_000)));
         linked.create(request -> request.setMaxBytesPerSecond(1_000)).value();
         linked.awaitCopied();
 

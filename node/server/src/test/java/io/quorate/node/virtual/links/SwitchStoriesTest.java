@@ -122,7 +122,7 @@ class SwitchStoriesTest {
             case 0 -> crash(side, side.cluster.node(1 + prng.nextInt(3)));
             case 1 -> regions.isCut = prng.nextInt(3) == 0;
             case 2 -> force(side, link);
-            case 3 -> side.create(request -> request.setDryRun(!hasAllTopics(side)));
+            case 3 -> create(side, link);
             case 4 -> {
                 // A standby may be promoted like this only after its operator has stopped the producers.
                 boolean isHarmless = link.isEmpty() || link.get().getFenced();
@@ -142,6 +142,16 @@ class SwitchStoriesTest {
                     produce();
                 }
             }
+        }
+    }
+
+    /** The wrong side gets a link only while the other has no topic, because it copies them all anew. The operator deletes it. */
+    private void create(LinkedCluster side, Optional<LinkDescription> before) {
+        side.create(request -> request.setDryRun(!hasAllTopics(side)));
+        if (before.isEmpty() && side.find().isPresent()) {
+            regions.run(prng.nextInt(2_000));
+            assertEquals(List.of(), side.describe().getTopicsList());
+            assertTrue(side.delete().value());
         }
     }
 
