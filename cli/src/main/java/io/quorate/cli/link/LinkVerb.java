@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "link",
-        header = "Copy topics from Kafka with equal offsets, and move their applications here.",
+        header = "Copy topics from Kafka or another Quorate with equal offsets, to move here or as a standby.",
         synopsisSubcommandLabel = "VERB")
 public final class LinkVerb extends VerbGroup {
     public LinkVerb(CliContext context) {
@@ -48,6 +48,7 @@ public final class LinkVerb extends VerbGroup {
                 new CopyAccessVerb(context),
                 new VerifyVerb(context),
                 new PromoteVerb(context),
+                new ReverseVerb(context),
                 new DeleteVerb(context));
     }
 
@@ -89,6 +90,9 @@ public final class LinkVerb extends VerbGroup {
                 description = "How much each node may fetch in a second, for example 50MiB. Default: no limit.")
         private long maxRate;
 
+        @Option(names = "--standby", description = "Also keep users and rules equal. The source must be Quorate.")
+        private boolean standby;
+
         @Option(names = "--dry-run", description = "Only show the plan.")
         private boolean dryRun;
 
@@ -112,7 +116,8 @@ public final class LinkVerb extends VerbGroup {
                     .withTopics(topics)
                     .withPrefixes(prefixes)
                     .withExcludedTopics(excluded)
-                    .withMaxBytesPerSecond(maxRate);
+                    .withMaxBytesPerSecond(maxRate)
+                    .withStandby(standby);
             LinkPlan plan;
             try (QuorateClient client = connect()) {
                 plan = dryRun

@@ -51,7 +51,8 @@ public interface CopiedOffsets {
      * group, after the commits. A refusal may have left a part of the offsets stored; repeating a copy does no harm.
      * A deletion of the group or a break in a partition may undo a copy, so send all offsets before a promotion.
      *
-     * <p>A group refuses as FENCED if it has a higher stamp, and as GROUP_CONFLICT if clients have used it here.
+     * <p>A group refuses as FENCED if it has a higher stamp, and as GROUP_CONFLICT if clients have used it here. But a copy
+     * without offsets and drops takes such a group with the offsets that it has, unless it has members or an open transaction.
      */
     void copy(Stamp stamp, List<Copy> copies, Consumer<Map<String, Result<Boolean>>> answer);
 

@@ -128,6 +128,9 @@ record CopyRequests(
         if (!copy.dropped().isEmpty()) {
             // It comes first and alone, so that it makes room in a full coordinator.
             commands.accept(new Command.Copy(group, stamp, List.of(), copy.dropped()));
+            if (offsets.isEmpty()) {
+                return;
+            }
         }
         int from = 0;
         long bytes = 0;
@@ -263,6 +266,13 @@ record CopyRequests(
         List<NewOffset> offsets = command.offsets().stream()
                 .filter(offset -> !catalog.isDeleted(offset.partition()))
                 .toList();
+        if (offsets.isEmpty()
+                && !command.offsets().isEmpty()
+                && command.dropped().isEmpty()) {
+            // An empty copy would take the group from its clients.
+            answer.accept(new Result.Ok<>(true));
+            return;
+        }
         requests.requireOwnName(coordinator, group)
                 .orRefuse(
                         answer,

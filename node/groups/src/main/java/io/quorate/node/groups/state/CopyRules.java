@@ -48,6 +48,17 @@ final class CopyRules {
         };
     }
 
+    /** Only an empty copy takes a group that clients have used. A reversal sends it, when they have moved to the other cluster. */
+    static Optional<Refusal> whyNotTaken(Group group, Command.Copy copy) {
+        if (!copy.offsets().isEmpty() || !copy.dropped().isEmpty()) {
+            return Optional.of(GroupRefusals.usedHere(group));
+        }
+        if (!group.members().isEmpty()) {
+            return Optional.of(GroupRefusals.notEmpty(group));
+        }
+        return group.staged().isEmpty() ? Optional.empty() : Optional.of(GroupRefusals.staged(group));
+    }
+
     /** An equal stamp is taken, because a large copy comes in several commands. */
     static Result<Effect> copy(Group group, Command.Copy copy, long timeMillis) {
         // Only the last offset of a partition counts, also for the limits.

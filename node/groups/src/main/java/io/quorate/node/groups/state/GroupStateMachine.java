@@ -143,8 +143,11 @@ public final class GroupStateMachine implements StateMachine {
         if (isUse && group.isHeld) {
             return new Result.Refused<>(GroupRefusals.held(group));
         }
-        if (command instanceof Command.Copy && !isNew && group.stamp.isEmpty()) {
-            return new Result.Refused<>(GroupRefusals.usedHere(group));
+        if (command instanceof Command.Copy copy && !isNew && group.stamp.isEmpty()) {
+            Optional<Refusal> refusal = CopyRules.whyNotTaken(group, copy);
+            if (refusal.isPresent()) {
+                return new Result.Refused<>(refusal.get());
+            }
         }
         Result<Effect> result = change(group, command, timeMillis);
         if (isUse && result instanceof Result.Ok<Effect>) {
