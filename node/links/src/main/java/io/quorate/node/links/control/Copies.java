@@ -5,6 +5,7 @@ import io.quorate.internal.v1.CopyReport;
 import io.quorate.internal.v1.CopyReportRequest;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.cluster.ask.ProtobufKind;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.service.NodeContext;
@@ -94,7 +95,8 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
                     return new Copy(
                             new Partition(topic.getTopic(), number),
                             groupId,
-                            Optional.ofNullable(reports.get(groupId)));
+                            Optional.ofNullable(reports.get(groupId))
+                                    .filter(report -> report.number() == LinkTable.numberOf(topic)));
                 })
                 .toList();
     }

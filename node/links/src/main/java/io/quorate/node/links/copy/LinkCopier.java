@@ -5,6 +5,7 @@ import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.copy.PartitionCopier.Phase;
 import io.quorate.node.links.source.Source;
@@ -59,9 +60,12 @@ public final class LinkCopier {
 
     /** Call it several times a second, with the partitions to copy. That also ends their pauses. */
     public void follow(Map<GroupName, StoredLinkedTopic> led) {
-        partitions.values().removeIf(each -> !led.containsKey(each.name()));
+        partitions.values().removeIf(each -> {
+            StoredLinkedTopic topic = led.get(each.name());
+            return topic == null || LinkTable.numberOf(topic) != each.number();
+        });
         led.forEach((name, topic) -> partitions.computeIfAbsent(
-                name.groupId(), first -> new PartitionCopier(node, name, topic, source, wake)));
+                name.groupId(), first -> new PartitionCopier(node, name, topic, link.getFenced(), source, wake)));
         wake();
     }
 

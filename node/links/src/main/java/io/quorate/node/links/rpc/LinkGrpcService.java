@@ -15,6 +15,8 @@ import io.quorate.v1.ListLinksRequest;
 import io.quorate.v1.ListLinksResponse;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
 
 /** Implements {@code quorate.v1.LinkService} behind the door. Event loop only. */
 final class LinkGrpcService extends LinkServiceGrpc.LinkServiceImplBase {
@@ -46,6 +48,11 @@ final class LinkGrpcService extends LinkServiceGrpc.LinkServiceImplBase {
     @Override
     public void promoteLink(PromoteLinkRequest request, StreamObserver<PromoteLinkResponse> client) {
         Answers.serve(client, LinkApi.class, links -> links.promote(request, Answers.to(client, state -> state)));
+    }
+
+    @Override
+    public void reverseLink(ReverseLinkRequest request, StreamObserver<ReverseLinkResponse> client) {
+        Answers.serve(client, LinkApi.class, links -> links.reverse(request, Answers.to(client, state -> state)));
     }
 
     @Override

@@ -10,6 +10,8 @@ import io.quorate.v1.DeleteLinkRequest;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -23,6 +25,8 @@ public interface LinkApi extends ServiceApi<LinkApi> {
     void list(Consumer<Result<List<LinkDescription>>> answer);
 
     void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer);
+
+    void reverse(ReverseLinkRequest request, Consumer<Result<ReverseLinkResponse>> answer);
 
     /** Answers whether the link has existed. */
     void delete(DeleteLinkRequest request, Consumer<Result<Boolean>> answer);

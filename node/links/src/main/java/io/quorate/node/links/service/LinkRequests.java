@@ -7,9 +7,11 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.control.LinkLeader;
 import io.quorate.node.links.control.LinkPlan;
+import io.quorate.node.links.control.Reversal;
 import io.quorate.node.links.source.LinkSources;
 import io.quorate.node.links.source.Source;
 import io.quorate.node.text.PlainName;
@@ -20,8 +22,11 @@ import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkSelection;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ReverseLinkRequest;
+import io.quorate.v1.ReverseLinkResponse;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -39,7 +44,7 @@ final class LinkRequests implements LinkApi {
     private final LinkSources sources;
     private final Function<String, Result<LinkLeader>> leaders;
 
-    /** A plan has a thread and connections of its own, so there is one at a time. */
+    /** A plan or a reversal has a thread and connections of its own, so there is one at a time. */
     private boolean isPlanning;
 
     LinkRequests(NodeContext node, LinkSources sources, Function<String, Result<LinkLeader>> leaders) {
@@ -59,6 +64,7 @@ final class LinkRequests implements LinkApi {
                 .setName(request.getLink())
                 .setSelection(request.getSelection())
                 .setMaxBytesPerSecond(request.getMaxBytesPerSecond())
+                .setStandby(request.getStandby())
                 .build();
         whenLeading(
                 answer,
@@ -89,14 +95,19 @@ final class LinkRequests implements LinkApi {
     }
 
     private void plan(StoredLink link, Consumer<Result<CreateLinkResponse>> answer) {
+        withSource(link.getName(), answer, (source, done) -> new LinkPlan(node, source, link).make(done));
+    }
+
+    private <T> void withSource(String name, Consumer<Result<T>> answer, BiConsumer<Source, Consumer<Result<T>>> work) {
         if (isPlanning) {
-            answer.accept(new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned")
-                    .retryAfter(RETRY_MILLIS)));
+            answer.accept(
+                    new Result.Refused<>(Refusal.of(Reason.OVERLOADED, "another link is being planned or reversed")
+                            .retryAfter(RETRY_MILLIS)));
             return;
         }
         isPlanning = true;
-        Source source = new Source(link.getName(), sources, node.loop());
-        new LinkPlan(node, source, link).make(result -> {
+        Source source = new Source(name, sources, node.loop());
+        work.accept(source, result -> {
             isPlanning = false;
             source.close();
             answer.accept(result);
@@ -151,8 +162,39 @@ final class LinkRequests implements LinkApi {
 
     @Override
     public void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
+        if (request.getSkipOffsets() < 0 || (request.getSkipOffsets() > 0 && !request.getForce())) {
+            answer.accept(new Result.Refused<>(invalid(
+                            "skip_offsets",
+                            "skip_offsets is " + request.getSkipOffsets()
+                                    + "; it needs force, and must not be negative")
+                    .orElseThrow()));
+            return;
+        }
         whenLeading(answer, () -> leaders.apply(request.getLink())
                 .orRefuse(answer, leader -> leader.promote(request, answer)));
+    }
+
+    @Override
+    public void reverse(ReverseLinkRequest request, Consumer<Result<ReverseLinkResponse>> answer) {
+        LinkDescription link = request.getLink();
+        whyInvalid(CreateLinkRequest.newBuilder()
+                        .setLink(link.getName())
+                        .setSelection(link.getSelection())
+                        .setMaxBytesPerSecond(link.getMaxBytesPerSecond())
+                        .build())
+                .or(() -> link.getClusterId().isEmpty()
+                        ? invalid("link.cluster_id", "the description lacks the id of its cluster")
+                        : Optional.empty())
+                .or(() -> link.getTopicsList().stream()
+                        .flatMap(topic -> TopicName.checkChangeable(topic.getName()).stream())
+                        .findFirst())
+                .ifPresentOrElse(
+                        refusal -> answer.accept(new Result.Refused<>(refusal)),
+                        () -> whenLeading(
+                                answer,
+                                () -> withSource(link.getName(), answer, (source, done) -> new Reversal(
+                                                node, source, request, leaders, done)
+                                        .start())));
     }
 
     @Override
