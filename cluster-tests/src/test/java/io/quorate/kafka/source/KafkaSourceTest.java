@@ -11,6 +11,8 @@ import io.quorate.kafka.apps.SourceKafka;
 import io.quorate.live.Await;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.links.source.SourceCalls;
+import io.quorate.node.links.source.SourceCalls.Distance;
 import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.EpochEnd;
 import io.quorate.node.links.source.SourceCalls.Fetched;
@@ -19,6 +21,7 @@ import io.quorate.node.links.source.SourceCalls.Leader;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Position;
 import io.quorate.node.links.source.SourceCalls.Target;
+import io.quorate.raft.log.Payload;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -313,6 +317,26 @@ class KafkaSourceTest {
             Await.until("no group has an offset", Await.HANG, () -> value(source.groups("jobs"))
                     .isEmpty());
         }
+    }
+
+    @Test
+    @DisplayName("find that it ignores the link's tag, name it as no Quorate, and read its send buffer")
+    void hiddenParts() throws Exception {
+        assertEquals(new Result.Refused<>(SourceCalls.NO_QUORATE), source.access(Payload.EMPTY));
+        assertEquals(new Result.Refused<>(SourceCalls.NO_QUORATE), source.access(Payload.wrap(new byte[32])));
+        create("tagged", 1, Map.of());
+        kafka.allow(AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, "tagged");
+        Map<String, String> settings = value(source.settings("tagged")).get("tagged");
+        assertEquals("delete", settings.get("cleanup.policy"));
+        assertEquals(Optional.empty(), Optional.ofNullable(settings.get("compaction")));
+        assertRefused(
+                Reason.SOURCE_UNAVAILABLE, "does not tell", OpenSource.<Result<Distance>>await(source.calls::measure));
+
+        kafka.allow(AclOperation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, "kafka-cluster");
+
+        assertEquals(
+                102_400,
+                value(OpenSource.<Result<Distance>>await(source.calls::measure)).sendBufferBytes());
     }
 
     private static void create(String topic, int partitions, Map<String, String> settings) throws Exception {

@@ -17,6 +17,7 @@ import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.links.source.SourceCalls.Topic;
 import io.quorate.node.replication.link.LinkStep.Piece;
+import io.quorate.raft.log.Payload;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordCursor;
 import java.nio.file.Path;
@@ -105,6 +106,10 @@ final class OpenSource implements AutoCloseable {
 
     Result<List<Group>> groups(String... topics) {
         return await(answer -> calls.readGroups(Set.of(topics), answer));
+    }
+
+    Result<SourceCalls.Access> access(Payload knownDigest) {
+        return await(answer -> calls.readAccess(knownDigest, answer));
     }
 
     /** Returns the values between two offsets. */

@@ -4,6 +4,7 @@ package io.quorate.kafka.admin;
 import io.quorate.kafka.admin.ConfigValue.Layer;
 import io.quorate.kafka.wire.Connection;
 import io.quorate.kafka.wire.ErrorCodes;
+import io.quorate.kafka.wire.LinkTag;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
@@ -46,11 +47,12 @@ record ConfigReads(Protocol.Host host) {
                         new ConfigResource(resource.resourceType(), resource.resourceName()),
                         Objects.requireNonNullElse(resource.configurationKeys(), List.of())));
         Description description = new Description(request.body());
+        boolean isForLink = LinkTag.in(request.body()).isPresent();
         Lookups.<Function<ConfigResource, Result<List<ConfigValue>>>>read(
                 request,
                 Actions.DESCRIBE_SETTINGS,
-                (grant, current) ->
-                        new Result.Ok<>(resource -> configsOf(grant, resource, current, request.connection())),
+                (grant, current) -> new Result.Ok<>(
+                        resource -> configsOf(grant, resource, current, isForLink, request.connection())),
                 entered -> Steps.inTurn(
                         request,
                         asked.entrySet(),
@@ -63,7 +65,7 @@ record ConfigReads(Protocol.Host host) {
     }
 
     private Result<List<ConfigValue>> configsOf(
-            Grant grant, ConfigResource resource, boolean current, Connection client) {
+            Grant grant, ConfigResource resource, boolean current, boolean isForLink, Connection client) {
         if (resource.type() == ConfigResource.GROUP) {
             return GroupConfigs.describe(grant, resource.name());
         }
@@ -83,7 +85,8 @@ record ConfigReads(Protocol.Host host) {
                     .map(topic -> TopicConfigs.describe(
                             topic.settings(),
                             topic.settings().listedReplicas(topic.replicationFactor()),
-                            host.settings().maxBatchBytes()));
+                            host.settings().maxBatchBytes(),
+                            isForLink));
         }
         String self = String.valueOf(host.settings().nodeId().value());
         if (!resource.isCluster() && !resource.name().equals(self)) {

@@ -43,17 +43,17 @@ public final class TopicConfigs {
             TopicSetting.RETENTION_BYTES.name(),
             SettingType.number(Long.MIN_VALUE, Long.MAX_VALUE));
 
+    /** Kafka's clients do not see these. A tool that copies a topic to Kafka would fail at their names. */
+    private static final List<TopicSetting<?>> OWN = List.of(
+            TopicSetting.LEADER_ZONE, TopicSetting.COMPACTION, TopicSetting.TIERING, TopicSetting.RETENTION_QUEUES);
+
     /** By Kafka's name. */
     private static final SortedMap<String, TopicSetting<?>> ROWS = new TreeMap<>(TopicSetting.all());
 
     static {
         ROWS.remove(TopicSetting.MAX_BATCH_BYTES.name());
         ROWS.put(MAX_MESSAGE_BYTES, TopicSetting.MAX_BATCH_BYTES);
-        // A tool that copies a topic to Kafka would fail at these names.
-        ROWS.remove(TopicSetting.LEADER_ZONE.name());
-        ROWS.remove(TopicSetting.COMPACTION.name());
-        ROWS.remove(TopicSetting.TIERING.name());
-        ROWS.remove(TopicSetting.RETENTION_QUEUES.name());
+        OWN.forEach(row -> ROWS.remove(row.name()));
         ROWS.values().removeIf(row -> row.feature() == Feature.DECLARED_TOPICS);
     }
 
@@ -159,6 +159,17 @@ public final class TopicConfigs {
                     layerOf(name, settings).map(own -> List.of(own, fallback)).orElseGet(() -> List.of(fallback));
             all.add(new ConfigValue(name, layers, row.type().kind(), false, documentationOf(name, settings)));
         });
+        return all;
+    }
+
+    /** @param withOwn whether to add the settings that Kafka lacks, as a link needs them */
+    static List<ConfigValue> describe(
+            TopicSettings settings, int replicationFactor, int nodeBatchBytes, boolean withOwn) {
+        List<ConfigValue> all = new ArrayList<>(describe(settings, replicationFactor, nodeBatchBytes));
+        for (TopicSetting<?> row : withOwn ? OWN : List.<TopicSetting<?>>of()) {
+            Layer value = new Layer(String.valueOf(settings.get(row)), Source.TOPIC);
+            all.add(new ConfigValue(row.name(), List.of(value), row.type().kind(), false, row.description()));
+        }
         return all;
     }
 

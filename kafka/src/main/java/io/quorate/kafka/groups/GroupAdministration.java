@@ -2,6 +2,7 @@
 package io.quorate.kafka.groups;
 
 import io.quorate.kafka.wire.KeyedRows;
+import io.quorate.kafka.wire.LinkTag;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Refusal;
@@ -16,6 +17,7 @@ import io.quorate.node.groups.api.GroupDescription.Kind;
 import io.quorate.node.groups.coordinator.GroupSettings;
 import io.quorate.node.queues.api.QueueAdminApi;
 import io.quorate.node.queues.share.ShareApi;
+import io.quorate.raft.log.Payload;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -54,14 +56,18 @@ final class GroupAdministration {
     static void list(Request<ListGroupsRequestData> request) {
         Predicate<String> hasState = filter(request.body().statesFilter());
         Predicate<String> hasType = filter(request.body().typesFilter());
+        boolean isWhole = LinkTag.in(request.body()).isPresent();
         request.<Stream<ListedGroup>>enter(
                 GroupActions.LIST_GROUPS,
-                (grant, answer) -> listHere(grant, request.version(), answer),
+                isWhole ? GroupAdministration::listAll : (grant, answer) -> listHere(grant, request.version(), answer),
                 result -> result.ifOkOrElse(
-                        groups -> request.answer(new ListGroupsResponseData()
-                                .setGroups(groups.filter(group ->
-                                                hasState.test(group.groupState()) && hasType.test(group.groupType()))
-                                        .toList())),
+                        groups -> {
+                            ListGroupsResponseData response = new ListGroupsResponseData()
+                                    .setGroups(groups.filter(group -> hasState.test(group.groupState())
+                                                    && hasType.test(group.groupType()))
+                                            .toList());
+                            request.answer(isWhole ? LinkTag.on(response, Payload.EMPTY) : response);
+                        },
                         refusal -> {
                             Errors error = ClassicErrors.of(refusal);
                             // The client asks every node, so there is no other coordinator for it to find.
@@ -69,6 +75,15 @@ final class GroupAdministration {
                                     error == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_LOAD_IN_PROGRESS : error;
                             request.answer(new ListGroupsResponseData().setErrorCode(retried.code()));
                         }));
+    }
+
+    /** Each coordinator must answer, so a link can tell whether the brokers' lists lack a group. */
+    private static void listAll(Grant grant, Consumer<Result<Stream<ListedGroup>>> answer) {
+        grant.service(GroupApi.class)
+                .orRefuse(
+                        answer,
+                        groups -> groups.list(found -> answer.accept(found.map(
+                                all -> all.stream().map(group -> new ListedGroup().setGroupId(group.name()))))));
     }
 
     private static void listHere(Grant grant, short version, Consumer<Result<Stream<ListedGroup>>> answer) {

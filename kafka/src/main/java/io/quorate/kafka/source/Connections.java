@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka.source;
 
+import io.quorate.kafka.wire.LinkTag;
 import io.quorate.node.api.Refusal.Reason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -146,7 +147,7 @@ final class Connections implements AutoCloseable {
         this.client = new NetworkClient(
                 selector,
                 new ManualMetadataUpdater(),
-                "quorate-link",
+                LinkTag.CLIENT_ID,
                 MAX_IN_FLIGHT,
                 /* reconnectBackoffMs= */ 50,
                 /* reconnectBackoffMax= */ 1_000,

@@ -3,6 +3,7 @@ package io.quorate.kafka.source;
 
 import io.quorate.kafka.source.Connections.Kind;
 import io.quorate.kafka.source.Connections.Route;
+import io.quorate.kafka.wire.LinkTag;
 import io.quorate.node.groups.state.ConsumerProtocol;
 import io.quorate.node.links.source.SourceCalls.Group;
 import io.quorate.node.links.source.SourceCalls.Partition;
@@ -47,8 +48,8 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
  * Reads the groups of the source, for one call. Source's thread only.
  *
  * <p>A broker lists only the groups that it coordinates, and no error shows a coordinator that is missing or has just moved. So the
- * leaders of Kafka's topic of offsets must confirm their epochs before and after the lists. Quorate has no such topic. It refuses
- * a list during an election, and a second list finds the groups that have moved during the first.
+ * leaders of Kafka's topic of offsets must confirm their epochs before and after the lists. Quorate has no such topic. One of its
+ * nodes names the groups of all coordinators, and the lists must have each of them.
  */
 final class GroupCalls {
     private static final String OFFSETS_TOPIC = "__consumer_offsets";
@@ -84,6 +85,9 @@ final class GroupCalls {
     /** By group: those of the topics that its members read. A group is missing if the source has not told. */
     private final Map<String, Set<String>> subscribed = new TreeMap<>();
 
+    /** The groups that a Quorate has named, and that no broker has listed yet. */
+    private final Set<String> unlisted = new TreeSet<>();
+
     private final Map<String, Group> found = new TreeMap<>();
 
     GroupCalls(Connections connections, KnownBrokers brokers, long deadlineNanos, Set<String> topics) {
@@ -108,8 +112,12 @@ final class GroupCalls {
 
     CompletableFuture<Void> listSurely(TopicCalls.Description source) {
         Topic offsets = source.cluster().topics().get(OFFSETS_TOPIC);
-        if (offsets == null) {
-            return list(source.brokers()).thenCompose(done -> list(source.brokers()));
+        if (offsets == null || !offsets.isInternal()) {
+            return nameAll(source).thenCompose(before -> {
+                before.ifPresent(unlisted::addAll);
+                return list(source.brokers())
+                        .thenCompose(done -> before.isPresent() ? requireAll(source) : requireNone());
+            });
         }
         List<Target> coordinators = IntStream.range(0, offsets.partitions().size())
                 .mapToObj(number -> new Target(
@@ -123,12 +131,57 @@ final class GroupCalls {
                 .thenCompose(done -> leaders.confirmLeaders(coordinators));
     }
 
+    /** Answers with the groups of the whole source; empty unless it is a Quorate. */
+    private CompletableFuture<Optional<Set<String>>> nameAll(TopicCalls.Description source) {
+        ListGroupsRequest.Builder request =
+                new ListGroupsRequest.Builder(LinkTag.on(new ListGroupsRequestData(), Payload.EMPTY));
+        return connections
+                .send(source.route(Kind.GROUPS), request, Connections.MAX_ANSWER_BYTES, deadlineNanos)
+                .thenApply(response -> {
+                    ListGroupsResponseData list = (ListGroupsResponseData) response.data();
+                    if (list.errorCode() != Errors.NONE.code()) {
+                        // Another node may reach all coordinators.
+                        brokers.onNoDescription(source.describer());
+                    }
+                    RefusedException.check(list.errorCode(), "Describe", "the groups of the cluster");
+                    return LinkTag.in(list)
+                            .map(whole -> new TreeSet<>(list.groups().stream()
+                                    .map(ListedGroup::groupId)
+                                    .toList()));
+                });
+    }
+
+    /** A group that was deleted during the lists may be missing. */
+    private CompletableFuture<Void> requireAll(TopicCalls.Description source) {
+        return unlisted.isEmpty()
+                ? CompletableFuture.allOf()
+                : nameAll(source).thenAccept(after -> {
+                    after.ifPresent(unlisted::retainAll);
+                    if (!unlisted.isEmpty()) {
+                        throw RefusedException.unavailable(
+                                "no broker of the source lists group "
+                                        + unlisted.iterator().next()
+                                        + "; if that lasts, give each node of the source the Kafka listener that this link calls");
+                    }
+                });
+    }
+
+    /** Kafka has no group before it has its topic of offsets. */
+    private CompletableFuture<Void> requireNone() {
+        return listed.isEmpty()
+                ? CompletableFuture.allOf()
+                : CompletableFuture.failedFuture(RefusedException.unavailable(
+                        "the source has groups, and nothing shows that it lists them all; if that lasts, upgrade it to a Quorate"
+                                + " that has links"));
+    }
+
     private CompletableFuture<Void> list(Set<Integer> all) {
         return Requests.all(all, broker -> send(broker, new ListGroupsRequest.Builder(new ListGroupsRequestData()))
                 .thenAccept(response -> {
                     ListGroupsResponseData list = (ListGroupsResponseData) response.data();
                     RefusedException.check(list.errorCode(), "Describe", "the groups of broker " + broker);
                     for (ListedGroup group : list.groups()) {
+                        unlisted.remove(group.groupId());
                         if (!group.groupType().equalsIgnoreCase("share")
                                 && !group.protocolType().equals("share")) {
                             boolean isEmpty = group.groupState().equalsIgnoreCase("Empty")

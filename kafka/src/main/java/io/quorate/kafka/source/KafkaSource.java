@@ -5,6 +5,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.links.source.SourceCalls;
+import io.quorate.raft.log.Payload;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -114,6 +115,16 @@ final class KafkaSource implements SourceCalls {
     public void readGroups(Set<String> topics, Consumer<Result<List<Group>>> answer) {
         Set<String> asked = new TreeSet<>(topics);
         call((via, deadline) -> new GroupCalls(via, brokers, deadline, asked).read(), answer);
+    }
+
+    @Override
+    public void readAccess(Payload knownDigest, Consumer<Result<Access>> answer) {
+        call((via, deadline) -> new TopicCalls(via, brokers, deadline).readAccess(knownDigest), answer);
+    }
+
+    @Override
+    public void measure(Consumer<Result<Distance>> answer) {
+        call((via, deadline) -> new TopicCalls(via, brokers, deadline).measure(), answer);
     }
 
     @Override

@@ -5,9 +5,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.kafka.source.Connections.Kind;
 import io.quorate.kafka.source.Connections.Route;
+import io.quorate.kafka.wire.LinkTag;
+import io.quorate.node.links.source.SourceCalls;
+import io.quorate.node.links.source.SourceCalls.Access;
 import io.quorate.node.links.source.SourceCalls.Cluster;
+import io.quorate.node.links.source.SourceCalls.Distance;
 import io.quorate.node.links.source.SourceCalls.Leader;
 import io.quorate.node.links.source.SourceCalls.Topic;
+import io.quorate.raft.log.Payload;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +26,8 @@ import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
@@ -31,6 +38,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 
@@ -42,7 +50,13 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
     /** The settings of a topic take about 2 KB. */
     private static final int TOPICS_PER_REQUEST = 500;
 
-    record Description(Cluster cluster, Set<Integer> brokers, Address describer) {}
+    private static final String SEND_BUFFER = "socket.send.buffer.bytes";
+
+    record Description(Cluster cluster, Set<Integer> brokers, Address describer) {
+        Route route(Kind kind) {
+            return new Route(describer, kind, Optional.of(cluster.id()));
+        }
+    }
 
     CompletableFuture<Description> describe(Optional<Set<String>> topics) {
         return describe(topics, brokers.describers(connections.file()), brokers.lossesSoFar());
@@ -127,8 +141,7 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
 
     CompletableFuture<Map<String, Map<String, String>>> readSettings(Set<String> topics) {
         return describe(Optional.of(Set.of())).thenCompose(source -> {
-            Route route = new Route(
-                    source.describer(), Kind.SHORT, Optional.of(source.cluster().id()));
+            Route route = source.route(Kind.SHORT);
             Map<String, Map<String, String>> settings = new TreeMap<>();
             AnswerSize size = new AnswerSize("the settings of the topics");
             return Requests.all(Requests.split(List.copyOf(topics), TOPICS_PER_REQUEST), some -> connections
@@ -146,7 +159,7 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
     }
 
     private static DescribeConfigsRequest.Builder settingsRequest(List<String> topics) {
-        return new DescribeConfigsRequest.Builder(new DescribeConfigsRequestData()
+        return new DescribeConfigsRequest.Builder(LinkTag.on(new DescribeConfigsRequestData(), Payload.EMPTY)
                 .setResources(topics.stream()
                         .map(topic -> new DescribeConfigsResource()
                                 .setResourceType(ConfigResource.Type.TOPIC.id())
@@ -164,6 +177,57 @@ record TopicCalls(Connections connections, KnownBrokers brokers, long deadlineNa
             values.put(setting.name().intern(), setting.value());
         });
         return values;
+    }
+
+    CompletableFuture<Access> readAccess(Payload knownDigest) {
+        DescribeClusterRequest.Builder request =
+                new DescribeClusterRequest.Builder(LinkTag.on(new DescribeClusterRequestData(), knownDigest));
+        return describe(Optional.of(Set.of())).thenCompose(source -> connections
+                .send(source.route(Kind.SHORT), request, SourceCalls.MAX_ACCESS_BYTES, deadlineNanos)
+                .thenApply(response -> accessIn((DescribeClusterResponseData) response.data(), source)));
+    }
+
+    private Access accessIn(DescribeClusterResponseData response, Description source) {
+        Optional<Payload> copy = LinkTag.in(response);
+        if (copy.isEmpty() || response.errorCode() != Errors.NONE.code()) {
+            // Another node may have the metadata leader, or a newer release.
+            brokers.onNoDescription(source.describer());
+        }
+        if (copy.isEmpty()) {
+            throw new RefusedException(SourceCalls.NO_QUORATE.reason(), SourceCalls.NO_QUORATE.message());
+        }
+        RefusedException.check(response.errorCode(), "Alter", "the cluster");
+        return new Access(response.clusterId(), copy.get());
+    }
+
+    /** The first request also waits for its connection, so only the second counts. */
+    CompletableFuture<Distance> measure() {
+        return describe(Optional.of(Set.of())).thenCompose(source -> {
+            int broker = source.brokers().iterator().next();
+            return measure(broker).thenCompose(first -> measure(broker));
+        });
+    }
+
+    private CompletableFuture<Distance> measure(int broker) {
+        DescribeConfigsRequest.Builder request = new DescribeConfigsRequest.Builder(new DescribeConfigsRequestData()
+                .setResources(List.of(new DescribeConfigsResource()
+                        .setResourceType(ConfigResource.Type.BROKER.id())
+                        .setResourceName(String.valueOf(broker))
+                        .setConfigurationKeys(List.of(SEND_BUFFER)))));
+        long startNanos = System.nanoTime();
+        return connections
+                .send(brokers.routeTo(broker, Kind.SHORT), request, Connections.MAX_ANSWER_BYTES, deadlineNanos)
+                .thenApply(response -> ((DescribeConfigsResponseData) response.data())
+                        .results().stream()
+                                .flatMap(result -> result.configs().stream())
+                                .filter(setting -> setting.name().equals(SEND_BUFFER)
+                                        && String.valueOf(setting.value()).matches("-?[0-9]{1,10}"))
+                                .map(setting -> new Distance(
+                                        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos),
+                                        Long.parseLong(setting.value())))
+                                .findFirst()
+                                .orElseThrow(() ->
+                                        RefusedException.unavailable("the source does not tell its " + SEND_BUFFER)));
     }
 
     private static void requireNone(Collection<String> unanswered) {

@@ -2,11 +2,17 @@
 package io.quorate.kafka.topics;
 
 import io.quorate.kafka.topics.Brokers.Broker;
+import io.quorate.kafka.wire.ErrorCodes;
+import io.quorate.kafka.wire.LinkTag;
 import io.quorate.kafka.wire.Request;
 import io.quorate.node.api.KafkaListener;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Result;
 import io.quorate.node.door.access.Actions;
 import io.quorate.node.protocol.port.Protocol;
+import io.quorate.raft.log.Payload;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
@@ -18,6 +24,12 @@ final class DescribeCluster {
     private static final byte BROKERS = 1;
     private static final byte CONTROLLERS = 2;
 
+    /** How long the question of a standby waits for the metadata leader. */
+    private static final long CURRENT_MILLIS = 2_000;
+
+    private static final Refusal NOT_CURRENT =
+            Refusal.of(Refusal.Reason.NO_LEADER, "this node has not heard from the metadata leader in time");
+
     private final Protocol.Host host;
     private final Brokers brokers;
 
@@ -28,7 +40,10 @@ final class DescribeCluster {
 
     void serve(Request<DescribeClusterRequestData> request) {
         byte type = request.body().endpointType();
-        if (type == BROKERS) {
+        Optional<Payload> knownDigest = LinkTag.in(request.body());
+        if (knownDigest.isPresent()) {
+            copyAccess(request, knownDigest.get());
+        } else if (type == BROKERS) {
             Lookup.open(
                     request,
                     Actions.DESCRIBE_CLUSTER,
@@ -41,6 +56,31 @@ final class DescribeCluster {
                     .setErrorCode(error.code())
                     .setErrorMessage("Quorate has no port for controllers; use bootstrap.servers"));
         }
+    }
+
+    /** A node that may be behind refuses, because the standby would take its users for current. */
+    private void copyAccess(Request<DescribeClusterRequestData> request, Payload knownDigest) {
+        request.<Payload>enterWithinQuota(
+                Actions.COPY_ACCESS,
+                (grant, answer) -> host.door()
+                        .topology()
+                        .ifPresentOrElse(
+                                topology -> topology.whenCurrent(CURRENT_MILLIS, current -> request.connection()
+                                        .guard(() -> answer.accept(
+                                                current
+                                                        ? grant.copyAccess(knownDigest)
+                                                        : new Result.Refused<>(NOT_CURRENT)))),
+                                () -> answer.accept(new Result.Refused<>(NOT_CURRENT))),
+                result -> {
+                    DescribeClusterResponseData response = new DescribeClusterResponseData()
+                            .setClusterId(host.settings().clusterId());
+                    result.ifOkOrElse(copy -> request.answer(LinkTag.on(response, copy)), refusal -> {
+                        Errors error = refusal.reason() == Refusal.Reason.UNAUTHENTICATED
+                                ? Errors.CLUSTER_AUTHORIZATION_FAILED
+                                : ErrorCodes.ofCluster(refusal);
+                        request.answer(LinkTag.on(response.setErrorCode(error.code()), Payload.EMPTY));
+                    });
+                });
     }
 
     private DescribeClusterResponseData describe(

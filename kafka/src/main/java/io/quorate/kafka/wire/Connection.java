@@ -98,6 +98,7 @@ public final class Connection {
     /** Whether the client has closed its side. A producer with acks=0 does so as soon as it has sent its batches. */
     private boolean inputEnded;
 
+    private boolean hasHadRequest;
     private boolean librdkafka;
     private boolean closed;
 
@@ -375,6 +376,12 @@ public final class Connection {
                 parsed != null ? parsed : ParsedRequest.of(api, version, frame.bytes(), RequestReader.MAX_FIELDS));
         memory.charge(request.heapBytes() - frame.heapBytes());
         unanswered.add(request);
+        if (!hasHadRequest) {
+            hasHadRequest = true;
+            if (!request.clientId().equals(LinkTag.CLIENT_ID) || !all.admitLink(this)) {
+                socket.limitSendBuffer();
+            }
+        }
         if (!api.serves(version)) {
             request.answer(all.apis.unsupportedVersion());
         } else if (request.isLarge()) {

@@ -31,6 +31,9 @@ public final class OpenConnections implements Protocol.Connections {
 
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** Any client can call itself a link, and Linux gives each of these up to 4 MiB. */
+    private static final int MAX_LINK_CONNECTIONS = 64;
+
     private static final String NEEDS_TLS =
             "tls.mode is require; set the client's security.protocol to SSL or SASL_SSL";
 
@@ -45,6 +48,7 @@ public final class OpenConnections implements Protocol.Connections {
     private final Set<Connection> open = new LinkedHashSet<>();
     private final AtomicLong cutBytes = new AtomicLong();
     private boolean shutDown;
+    private int linkConnections;
     private int warningsLeft;
     private long nextIntervalNanos;
 
@@ -93,6 +97,16 @@ public final class OpenConnections implements Protocol.Connections {
     public void shutDown() {
         shutDown = true;
         List.copyOf(open).forEach(Connection::finish);
+    }
+
+    /** Returns whether the connection of a link may have a large send buffer. A round trip carries no more than that buffer. */
+    boolean admitLink(Connection connection) {
+        if (linkConnections == MAX_LINK_CONNECTIONS) {
+            return false;
+        }
+        linkConnections++;
+        connection.onClose(() -> linkConnections--);
+        return true;
     }
 
     void warn(Origin origin, String why) {

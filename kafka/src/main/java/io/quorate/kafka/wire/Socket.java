@@ -81,12 +81,20 @@ final class Socket {
      */
     void open(ProduceFrames produces, Function<Socket, Listener> connect) {
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
         channel.pipeline().addLast(new Events(produces));
         onDeciding(() -> listener = connect.apply(this));
         channel.closeFuture().addListener(closed -> {
             produces.close();
             onDeciding(() -> listener().onClosed());
+        });
+    }
+
+    /** Call it before the first response. Without it, the kernel fits its buffer to the round trip. */
+    void limitSendBuffer() {
+        onSocket(() -> {
+            if (channel.isOpen()) {
+                channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
+            }
         });
     }
 

@@ -42,7 +42,9 @@ public sealed interface AccessChange {
         SET_FULL,
         OF_ISSUER,
         SET_SCRAM,
-        SET_SECRET
+        SET_SECRET,
+        COPIED,
+        PUT_USER
     }
 
     Kind kind();
@@ -68,6 +70,7 @@ public sealed interface AccessChange {
             case SET_SCRAM, SET_SECRET -> Feature.SCRAM_LOGINS;
             case CREATE_NAMESPACE, ALTER_NAMESPACE ->
                 change.namespaceEdit().orElseThrow().limitsQueues() ? Feature.QUEUES : Feature.NAMESPACES;
+            case COPIED, PUT_USER -> Feature.LINKS;
             case DELEGATED, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
             case ADD_RULES -> featureOf(((AddRules) change).rules());
             case REMOVE_RULES -> featureOf(((RemoveRules) change).rules());
@@ -167,7 +170,8 @@ public sealed interface AccessChange {
                     administrator,
                     auditor,
                     password.stream().toList(),
-                    sans.stream().distinct().toList());
+                    sans.stream().distinct().toList(),
+                    false);
         }
     }
 
@@ -197,7 +201,8 @@ public sealed interface AccessChange {
                     before.passwords().stream()
                             .limit(keepPasswords.orElse(Integer.MAX_VALUE))
                             .toList(),
-                    Stream.concat(keptSans, addSans.stream()).distinct().toList());
+                    Stream.concat(keptSans, addSans.stream()).distinct().toList(),
+                    before.copied());
         }
     }
 
@@ -247,6 +252,26 @@ public sealed interface AccessChange {
         @Override
         public String toString() {
             return "SetSecret";
+        }
+    }
+
+    /**
+     * Changes that a standby makes to follow its source. See {@link AccessState#copy}; a step that it refuses is skipped.
+     *
+     * @param history the state of the source towards which the steps lead
+     */
+    record Copied(String link, AccessState.History history, List<AccessChange> steps) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.COPIED;
+        }
+    }
+
+    /** Creates or replaces a user. It is only a step of {@link Copied}, and the user's id does not count. */
+    record PutUser(User user) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.PUT_USER;
         }
     }
 

@@ -5,12 +5,16 @@ import static io.quorate.node.cluster.security.AccessMessages.fromProto;
 import static io.quorate.node.cluster.security.AccessMessages.toProto;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import io.quorate.internal.v1.AccessCommand;
+import io.quorate.internal.v1.AccessCopy;
 import io.quorate.internal.v1.BootstrapCommand;
 import io.quorate.internal.v1.IssuerCommand;
 import io.quorate.internal.v1.SetPasswordCommand;
 import io.quorate.internal.v1.SetScramCommand;
 import io.quorate.internal.v1.StoredAccess;
+import io.quorate.internal.v1.StoredHistory;
 import io.quorate.internal.v1.StoredPassword;
 import io.quorate.internal.v1.StoredRules;
 import io.quorate.internal.v1.StoredToken;
@@ -20,6 +24,7 @@ import io.quorate.node.cluster.namespace.NamespaceCodec;
 import io.quorate.node.cluster.security.issuer.Issuer;
 import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -30,6 +35,12 @@ import java.util.TreeMap;
  * {@link IllegalArgumentException}.
  */
 public final class AccessCodec {
+    /** Of the SHA-256 with which a copy for a standby begins. */
+    public static final int DIGEST_BYTES = 32;
+
+    /** What a standby has got from its source. The image has only what {@link #encodeCopy} keeps. */
+    public record Copy(Payload digest, AccessState.History history, AccessState.Image image) {}
+
     private AccessCodec() {}
 
     public static AccessCommand encode(AccessChange change) {
@@ -73,6 +84,16 @@ public final class AccessCodec {
                 yield command.setSetScram(message);
             }
             case OF_ISSUER -> command.setIssuer(((AccessChange.OfIssuer) change).command());
+            case COPIED -> {
+                AccessChange.Copied copied = (AccessChange.Copied) change;
+                command.getCopiedBuilder()
+                        .setLink(copied.link())
+                        .setHistory(encode(copied.history()))
+                        .addAllSteps(
+                                copied.steps().stream().map(AccessCodec::encode).toList());
+                yield command;
+            }
+            case PUT_USER -> command.setPutUser(encode(((AccessChange.PutUser) change).user()));
             case SET_SECRET -> command.setSetSecret(encode(((AccessChange.SetSecret) change).secret()));
             case DELETE_USER -> command.setDeleteUser(((AccessChange.DeleteUser) change).user());
             case CREATE_TOKEN -> command.setCreateToken(encode(((AccessChange.CreateToken) change).token()));
@@ -140,6 +161,14 @@ public final class AccessCodec {
                 }
                 yield new AccessChange.OfIssuer(command.getIssuer());
             }
+            case COPIED ->
+                new AccessChange.Copied(
+                        command.getCopied().getLink(),
+                        decode(command.getCopied().getHistory()),
+                        command.getCopied().getStepsList().stream()
+                                .map(AccessCodec::decode)
+                                .toList());
+            case PUT_USER -> new AccessChange.PutUser(decode(command.getPutUser()));
             case SET_SECRET -> new AccessChange.SetSecret(decode(command.getSetSecret()));
             case DELETE_USER -> new AccessChange.DeleteUser(command.getDeleteUser());
             case CREATE_TOKEN -> new AccessChange.CreateToken(decode(command.getCreateToken()));
@@ -178,6 +207,9 @@ public final class AccessCodec {
                 .forEach(done -> stored.addRequestsBuilder().setKey(done.key()).setThings(done.things()));
         image.issuers().forEach(issuer -> stored.addIssuers(issuer.stored()));
         image.secret().ifPresent(secret -> stored.setSecret(encode(secret)));
+        if (!image.copied().equals(AccessState.History.NONE)) {
+            stored.setCopied(encode(image.copied()));
+        }
         return stored.build();
     }
 
@@ -199,7 +231,76 @@ public final class AccessCodec {
                 stored.getRequestsList().stream()
                         .map(done -> new AccessState.Done(done.getKey(), done.getThings()))
                         .toList(),
-                Optional.of(decode(stored.getSecret())).filter(secret -> secret.size() > 0));
+                Optional.of(decode(stored.getSecret())).filter(secret -> secret.size() > 0),
+                decode(stored.getCopied()));
+    }
+
+    /** Returns a digest, and then the {@link AccessCopy} that it covers. That lacks all that is this cluster's own matter. */
+    static Payload encodeCopy(AccessState.History history, AccessState.Image image) {
+        StoredAccess.Builder access = encode(image).toBuilder()
+                .clearRevision()
+                .clearLastUserId()
+                .clearRequests()
+                .clearSecret()
+                .clearCopied()
+                .clearIssuers();
+        access.getUsersBuilderList().forEach(user -> user.clearId().clearCopied());
+        access.getNamespacesBuilderList().forEach(row -> row.clearReached().clearFull());
+        image.issuers().forEach(issuer -> access.addIssuers(issuer.asDeclared()));
+        ByteString content = AccessCopy.newBuilder()
+                .setHistory(encode(history))
+                .setAccess(access)
+                .build()
+                .toByteString();
+        return decode(ByteString.copyFrom(Scram.Hash.SHA_256.digest(content.toByteArray()))
+                .concat(content));
+    }
+
+    static Payload digestIn(Payload copy) {
+        byte[] digest = new byte[DIGEST_BYTES];
+        copy.asReadOnlyBuffer().get(digest);
+        return Payload.wrap(digest);
+    }
+
+    /**
+     * Reads a whole copy, or throws. A part of one would pass for revocations, and an unknown field may narrow a right. No message
+     * quotes the copy.
+     */
+    public static Copy decodeCopy(Payload copy) {
+        byte[] content = Arrays.copyOfRange(copy.toByteArray(), Math.min(DIGEST_BYTES, copy.size()), copy.size());
+        if (content.length == 0 || !digestIn(copy).equals(Payload.wrap(Scram.Hash.SHA_256.digest(content)))) {
+            throw new IllegalArgumentException("the source's answer is damaged; check the network");
+        }
+        try {
+            AccessCopy message = AccessCopy.parseFrom(content);
+            requireKnown(message);
+            return new Copy(digestIn(copy), decode(message.getHistory()), decode(message.getAccess()));
+        } catch (InvalidProtocolBufferException | IllegalArgumentException newer) {
+            throw new IllegalArgumentException(
+                    "the source has something that this release does not know; upgrade this cluster", newer);
+        }
+    }
+
+    private static void requireKnown(Object value) {
+        if (value instanceof List<?> list) {
+            list.forEach(AccessCodec::requireKnown);
+        } else if (value instanceof Message message) {
+            if (!message.getUnknownFields().asMap().isEmpty()) {
+                throw unknown();
+            }
+            message.getAllFields().values().forEach(AccessCodec::requireKnown);
+        }
+    }
+
+    private static StoredHistory encode(AccessState.History history) {
+        return StoredHistory.newBuilder()
+                .setId(encode(history.id()))
+                .setRevision(history.revision())
+                .build();
+    }
+
+    private static AccessState.History decode(StoredHistory stored) {
+        return new AccessState.History(decode(stored.getId()), stored.getRevision());
     }
 
     private static StoredUser encode(User user) {
@@ -212,6 +313,7 @@ public final class AccessCodec {
                 .addAllPasswords(
                         user.passwords().stream().map(AccessCodec::encode).toList())
                 .addAllSans(user.sans())
+                .setCopied(user.copied())
                 .build();
     }
 
@@ -223,7 +325,8 @@ public final class AccessCodec {
                 user.getAdministrator(),
                 user.getAuditor(),
                 user.getPasswordsList().stream().map(AccessCodec::decode).toList(),
-                user.getSansList());
+                user.getSansList(),
+                user.getCopied());
     }
 
     private static StoredPassword encode(Password password) {

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -40,7 +41,17 @@ public final class AccessState {
             List<Namespace> namespaces,
             List<Issuer> issuers,
             List<Done> requests,
-            Optional<Payload> secret) {}
+            Optional<Payload> secret,
+            History copied) {}
+
+    /**
+     * A point in the history of a cluster's users and rules.
+     *
+     * @param id tells the cluster from one that was founded anew with its name; empty until it has a {@link #secret}
+     */
+    public record History(Payload id, long revision) {
+        public static final History NONE = new History(Payload.EMPTY, 0);
+    }
 
     /** The result of an {@link AccessChange.Once}. */
     public record Done(String key, int things) {}
@@ -61,6 +72,12 @@ public final class AccessState {
     private long revision;
     private long lastUserId;
 
+    /** The newest state of its source that a standby has begun to copy. */
+    private History copied = History.NONE;
+
+    /** That of the last {@link #copyUnless}, until the next change. It only saves work, and no snapshot has it. */
+    private Optional<Payload> digest = Optional.empty();
+
     /** Creates the state of a new cluster. */
     public AccessState() {}
 
@@ -69,6 +86,7 @@ public final class AccessState {
         lastUserId = image.lastUserId();
         mode = image.mode();
         secret = image.secret();
+        copied = image.copied();
         image.users().forEach(users::put);
         image.tokens().forEach(tokens::put);
         image.rules().forEach(rules::add);
@@ -90,7 +108,8 @@ public final class AccessState {
                 List.copyOf(namespaces.all()),
                 issuers.all(),
                 List.copyOf(requests.values()),
-                secret);
+                secret,
+                copied);
     }
 
     // ---- questions
@@ -258,6 +277,7 @@ public final class AccessState {
 
     /** Applies a committed change, and returns how many things it has changed. Only the registry calls this. */
     public Result<Integer> apply(AccessChange change) {
+        digest = Optional.empty();
         Result<Integer> result = dispatch(change);
         // The change inside a Once has counted already.
         if (change.kind() != AccessChange.Kind.ONCE
@@ -292,6 +312,8 @@ public final class AccessState {
                         new Delegation(this, delegated.by()).whyNot(delegated.change()),
                         () -> dispatch(delegated.change()));
             }
+            case COPIED -> copyAll((AccessChange.Copied) change);
+            case PUT_USER -> refused("only a standby replaces a user");
             case BOOTSTRAP -> bootstrap((AccessChange.Bootstrap) change);
             case SET_MODE -> setMode((AccessChange.SetMode) change);
             case CREATE_USER -> create((AccessChange.CreateUser) change);
@@ -323,12 +345,14 @@ public final class AccessState {
                         .orElse(changed(0));
             case CREATE_TOKEN -> {
                 Token token = ((AccessChange.CreateToken) change).token();
-                yield users.find(token.user()).flatMap(user -> createToken(user, token));
+                yield users.find(token.user())
+                        .flatMap(user -> createToken(user, token, () -> shares.whyNoToken(user.name())));
             }
             case REVOKE_TOKEN -> changed(tokens.remove(((AccessChange.RevokeToken) change).id()) ? 1 : 0);
             case ADD_RULES -> {
                 List<Rule> added = ((AccessChange.AddRules) change).rules();
-                yield findPrincipals(added.stream().map(Rule::principal)).flatMap(found -> add(added));
+                yield findPrincipals(added.stream().map(Rule::principal))
+                        .flatMap(found -> add(added, shares::whyNoRules));
             }
             case REMOVE_RULES -> remove(((AccessChange.RemoveRules) change).rules());
             case CREATE_NAMESPACE ->
@@ -421,12 +445,12 @@ public final class AccessState {
         return result;
     }
 
-    private Result<Integer> createToken(User user, Token token) {
+    private Result<Integer> createToken(User user, Token token, Supplier<Optional<Refusal>> whyNoShare) {
         if (ForeignName.is(user.name())) {
             return new Result.Refused<>(ForeignName.hasNoCredentials(user.name()));
         }
         return mayHave(user, token)
-                ? tokens.create(token, () -> shares.whyNoToken(user.name()))
+                ? tokens.create(token, whyNoShare)
                 : refused("user \"" + user.name() + "\" no longer has " + token.san() + "; log in in another way");
     }
 
@@ -452,11 +476,11 @@ public final class AccessState {
         return result;
     }
 
-    private Result<Integer> add(List<Rule> wanted) {
+    private Result<Integer> add(List<Rule> wanted, Function<List<Rule>, Optional<Refusal>> whyNoShare) {
         List<Rule> added =
                 wanted.stream().distinct().filter(rule -> !rules.contains(rule)).toList();
         return unless(
-                rules.whyFull(added).or(() -> shares.whyNoRules(added)),
+                rules.whyFull(added).or(() -> whyNoShare.apply(added)),
                 () -> unlessLockedOut(concernManagers(added), added, rules::add, rules::remove));
     }
 
@@ -470,6 +494,131 @@ public final class AccessState {
         quotas.put(set.principal(), set.applyTo(quotas.getOrDefault(set.principal(), Quota.NONE)));
         quotas.remove(set.principal(), Quota.NONE);
         return changed(1);
+    }
+
+    // ---- as the source of a standby
+
+    /** Whether a copy would have the hash of a password or a token. */
+    public boolean hasHashes() {
+        return tokens.size() > 0
+                || users.all().stream().anyMatch(user -> !user.passwords().isEmpty());
+    }
+
+    /** Returns the bytes of {@link AccessCodec#encodeCopy}, or only their digest if the standby knows it. */
+    public Payload copyUnless(Payload knownDigest) {
+        if (digest.equals(Optional.of(knownDigest))) {
+            return knownDigest;
+        }
+        Payload id = secret.map(key -> Payload.wrap(Scram.Hash.SHA_256.hmac(key.toByteArray(), "History Id")))
+                .orElse(Payload.EMPTY);
+        Payload copy = AccessCodec.encodeCopy(new History(id, revision), image());
+        digest = Optional.of(AccessCodec.digestIn(copy));
+        return digest.equals(Optional.of(knownDigest)) ? knownDigest : copy;
+    }
+
+    // ---- as a standby
+
+    /** Whether this cluster has made the user an administrator itself, by the flag or by a rule with its name. */
+    public boolean isLocalAdministrator(String name) {
+        return user(name)
+                .filter(user -> !user.copied() && !ForeignName.is(name))
+                .filter(user -> user.administrator()
+                        || concernManagers(rules.of(name).stream()
+                                .filter(rule -> !rule.deny())
+                                .toList()))
+                .isPresent();
+    }
+
+    /** An older state would undo revocations, and a source that was founded anew would take all users away. */
+    public Optional<Refusal> whyNotCopied(History source) {
+        String cause = copied.id().size() > 0 && !copied.id().equals(source.id())
+                ? "the source was founded anew"
+                : source.revision() < copied.revision()
+                        ? "the source has gone back from revision " + copied.revision() + " to " + source.revision()
+                        : "";
+        return cause.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        Refusal.of(
+                                Reason.CHANGE_REFUSED,
+                                cause
+                                        + ", so the copies stay as they are; promote the link, or delete it and create it again"));
+    }
+
+    /** Lets the next standby begin with any source. Only the registry calls this. */
+    public void forgetSource() {
+        copied = History.NONE;
+    }
+
+    private Result<Integer> copyAll(AccessChange.Copied change) {
+        return unless(whyNotCopied(change.history()), () -> {
+            int things = copied.equals(change.history()) ? 0 : 1;
+            copied = change.history();
+            for (AccessChange step : change.steps()) {
+                things += copy(step) instanceof Result.Ok<Integer> done ? done.value() : 0;
+            }
+            return changed(things);
+        });
+    }
+
+    /**
+     * Takes one step of a standby. It changes no local administrator, nor its tokens, rules and quota. The limits of
+     * namespaces do not count, because the source may have lowered them below what it has. Only a plan calls this, on a
+     * state of its own.
+     */
+    public Result<Integer> copy(AccessChange step) {
+        return switch (step.kind()) {
+            case PUT_USER -> {
+                User user = ((AccessChange.PutUser) step).user();
+                yield unlessLocal(Stream.of(user.name()), () -> put(user));
+            }
+            case DELETE_USER -> unlessLocal(Stream.of(((AccessChange.DeleteUser) step).user()), () -> dispatch(step));
+            case CREATE_TOKEN -> {
+                Token token = ((AccessChange.CreateToken) step).token();
+                yield ifCopied(Stream.of(token.user()), () -> users.find(token.user())
+                        .flatMap(user -> createToken(user, token, Optional::empty)));
+            }
+            case REVOKE_TOKEN ->
+                unlessLocal(
+                        token(((AccessChange.RevokeToken) step).id()).map(Token::user).stream(), () -> dispatch(step));
+            case ADD_RULES -> {
+                List<Rule> added = ((AccessChange.AddRules) step).rules();
+                yield concernManagers(added.stream()
+                                .filter(rule -> rule.deny() && rule.principal().equals(User.EVERY))
+                                .toList())
+                        ? refused("it would shut this cluster's administrators out; remove it at the source")
+                        : ifCopied(added.stream().map(Rule::principal), () -> add(added, any -> Optional.empty()));
+            }
+            case REMOVE_RULES ->
+                unlessLocal(
+                        ((AccessChange.RemoveRules) step).rules().stream().map(Rule::principal), () -> dispatch(step));
+            case SET_QUOTA -> unlessLocal(Stream.of(((AccessChange.SetQuota) step).principal()), () -> dispatch(step));
+            case CREATE_NAMESPACE, ALTER_NAMESPACE, DELETE_NAMESPACE, OF_ISSUER -> dispatch(step);
+            default -> refused("a standby makes no such change");
+        };
+    }
+
+    private Result<Integer> put(User wanted) {
+        return user(wanted.name())
+                .map(before -> alter(before, wanted.withId(before.id())))
+                .orElseGet(() -> unless(users.whyNot(wanted), () -> {
+                    users.put(wanted.withId(++lastUserId));
+                    return changed(1);
+                }));
+    }
+
+    private Result<Integer> unlessLocal(Stream<String> names, Supplier<Result<Integer>> change) {
+        return names.anyMatch(this::isLocalAdministrator)
+                ? refused("it concerns an administrator of this cluster")
+                : change.get();
+    }
+
+    /** A user of this cluster must not get the tokens or the rights of the source's user with its name. */
+    private Result<Integer> ifCopied(Stream<String> names, Supplier<Result<Integer>> change) {
+        return names.allMatch(name -> name.equals(User.EVERY)
+                        || user(name).filter(User::copied).isPresent())
+                ? change.get()
+                : refused("its user is not copied");
     }
 
     // ---- protection against locking oneself out

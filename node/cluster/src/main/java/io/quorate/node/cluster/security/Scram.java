@@ -66,7 +66,7 @@ public record Scram(Hash hash, Payload salt, int iterations, Payload storedKey, 
             }
         }
 
-        private byte[] digest(byte[] bytes) {
+        byte[] digest(byte[] bytes) {
             try {
                 return MessageDigest.getInstance("SHA-" + bits).digest(bytes);
             } catch (GeneralSecurityException missing) {

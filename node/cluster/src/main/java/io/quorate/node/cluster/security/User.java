@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
  * @param auditor whether the user may describe everything, list users and rights, and read the audit log
  * @param passwords the valid passwords, newest first; at most two
  * @param sans subject alternative names that identify the user, as {@link #normalSan} writes them
+ * @param copied whether a standby has copied the user from its source
  */
 public record User(
         String name,
@@ -23,7 +24,8 @@ public record User(
         boolean administrator,
         boolean auditor,
         List<Password> passwords,
-        List<String> sans) {
+        List<String> sans,
+        boolean copied) {
     /** In rules and quotas: every user who has logged in. */
     public static final String EVERY = "*";
 
@@ -38,7 +40,11 @@ public record User(
     }
 
     User withPasswords(List<Password> others) {
-        return new User(name, id, enabled, administrator, auditor, others, sans);
+        return new User(name, id, enabled, administrator, auditor, others, sans, copied);
+    }
+
+    public User withId(long other) {
+        return new User(name, other, enabled, administrator, auditor, passwords, sans, copied);
     }
 
     boolean hasStoredLogin() {

@@ -100,6 +100,10 @@ public final class Actions {
     public static final Action LIST_NAMESPACES = listing("ListNamespaces");
     public static final Action SET_SECURITY_MODE = onCluster(administrative("SetSecurityMode"));
     public static final Action LIST_USERS = listing("ListUsers");
+
+    /** A standby asks each second, so {@link Grant#copyAccess} audits only the answers that have users. */
+    public static final Action COPY_ACCESS = administrative("CopyAccess");
+
     public static final Action ADD_ACLS = onCluster(delegable("AddAcls"));
     public static final Action REMOVE_ACLS = onCluster(delegable("RemoveAcls"));
     public static final Action SET_QUOTA = onCluster(administrative("SetQuota")).charged(Charge.NOTHING);

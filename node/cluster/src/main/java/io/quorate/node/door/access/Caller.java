@@ -427,6 +427,15 @@ public final class Caller {
         return isOff() ? Optional.empty() : enforce(part.kind, objectionToRequest(part.rights.apply(this)));
     }
 
+    /** Demands a valid login that may alter the cluster, in every mode. */
+    Optional<Refusal> whyNoAdministrator(Action.Kind action) {
+        Optional<Objection> objection = identity.whyInvalid(security)
+                .map(stranger -> new Objection(stranger.refusal(), stranger.user(), "", stranger.cause()))
+                .or(() -> objectionTo(List.of(Right.ALTER_CLUSTER)));
+        objection.ifPresent(found -> audit(action, Outcome.REFUSED, found.user(), found.resource(), found.cause()));
+        return objection.map(Objection::refusal);
+    }
+
     /** In the mode observe, a missing login has been reported already. */
     private Optional<Objection> objectionToRequest(List<Right> needed) {
         return loginObjection().filter(found -> isRestricted()).or(() -> objectionTo(needed));
@@ -640,6 +649,15 @@ public final class Caller {
         } else if (reason != Reason.NOT_LEADER && reason != Reason.NO_LEADER && reason != Reason.QUOTA_EXCEEDED) {
             audit(action.kind, Outcome.FAILED, user, reason == Reason.INVALID_ARGUMENT ? "" : object, reason.name());
         }
+    }
+
+    void auditOnCluster(Action.Kind action, String detail) {
+        audit(
+                action,
+                Outcome.DONE,
+                user().orElse(""),
+                Right.ALTER_CLUSTER.resource().label(),
+                detail);
     }
 
     private void audit(Action.Kind action, Outcome outcome, String user, String resource, String detail) {

@@ -18,6 +18,7 @@ import io.quorate.node.cluster.security.Security;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.door.login.Credentials;
+import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -204,6 +205,22 @@ public final class Grant {
     public List<Rule> rulesOf(String principal) {
         AccessState state = security().state();
         return show(principal.isEmpty() ? state.rules() : state.rulesOf(principal), VisibleParts::ofRules);
+    }
+
+    /** Returns all users and rules for a standby, with their hashes; see {@link AccessState#copyUnless}. */
+    public Result<Payload> copyAccess(Payload knownDigest) {
+        AccessState state = security().state();
+        // An open cluster lets anybody set a password, but must not help to guess the present ones.
+        Optional<Refusal> refusal =
+                caller.isRestricted() || state.hasHashes() ? caller.whyNoAdministrator(action) : Optional.empty();
+        if (refusal.isPresent()) {
+            return new Result.Refused<>(refusal.get());
+        }
+        Payload copy = state.copyUnless(knownDigest);
+        if (!copy.equals(knownDigest)) {
+            caller.auditOnCluster(action, "users, hashes and rules of revision " + state.revision());
+        }
+        return new Result.Ok<>(copy);
     }
 
     /** Answers as if security were on. Only the caller's own roles are known. */

@@ -19,11 +19,14 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.namespace.Limit;
 import io.quorate.node.cluster.namespace.Namespace;
 import io.quorate.node.cluster.security.AccessChange;
+import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.cluster.security.AccessLimits;
+import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.Actor;
 import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Token;
+import io.quorate.node.cluster.security.User;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -64,6 +67,11 @@ class StoredAccessTest {
             new AccessChange.SetMode(SecurityMode.ON, "ada"));
 
     private static final Token BOUND = new Token("u", "ada", Payload.utf8("h"), 1, 9, "", "dns:a");
+
+    private static final AccessChange.Copied COPIED = new AccessChange.Copied(
+            "old",
+            new AccessState.History(Payload.utf8("i"), 7),
+            List.of(new AccessChange.PutUser(new User("bob", 0, true, false, false, List.of(), List.of(), true))));
 
     private static Payload encode(Change change) {
         return MetadataCodec.encode(new MetadataCodec.Command(1, change));
@@ -116,6 +124,28 @@ class StoredAccessTest {
     }
 
     @Test
+    @DisplayName("keep the bytes of a standby: its steps, the mark of a copied user, and the source's history")
+    void standby() {
+        String history = "0a01691007"; // the id "i", and revision 7
+        String command = "920318" + "0a036f6c64" + "1205" + history // link "old"
+                + "1a0a" + "9a0307" + "0a03626f62" + "4001"; // one step, which puts the copied user bob
+        String stored = "080110011801" // revision 1, last user 1, mode off
+                + "2209" + "0a03626f62" + "1001" + "4001" // bob has the id 1
+                + "3200" + "c20205" + history;
+        AccessState state = new AccessState();
+
+        state.apply(COPIED);
+
+        assertEquals(command, hex(AccessCodec.encode(COPIED).toByteArray()));
+        assertEquals(stored, hex(AccessCodec.encode(state.image()).toByteArray()));
+        assertEquals(state.image(), new AccessState(AccessCodec.decode(AccessCodec.encode(state.image()))).image());
+    }
+
+    private static String hex(byte[] bytes) {
+        return HexFormat.of().formatHex(bytes);
+    }
+
+    @Test
     @DisplayName("keep the latest requests and the SAN of a token through a snapshot")
     void requests() {
         MetadataStateMachine writer = new MetadataStateMachine((id, outcome) -> {});
@@ -163,6 +193,8 @@ class StoredAccessTest {
                 new AccessChange.SetScram("ada", Scram.Hash.SHA_512, Optional.of(Password.imported(SHA_512))),
                 new AccessChange.SetScram("ada", Scram.Hash.SHA_256, Optional.empty()),
                 new AccessChange.SetSecret(Payload.utf8("secret")),
+                COPIED,
+                COPIED.steps().get(0),
                 add("allow ada WRITE TRANSACTION t", "deny ada ALTER_CONFIGS CLUSTER"),
                 new AccessChange.DeleteUser("ada"),
                 new AccessChange.RevokeToken("t"),

@@ -4,7 +4,9 @@ package io.quorate.node.links.source;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.links.source.SourceCalls.Access;
 import io.quorate.node.links.source.SourceCalls.Cluster;
+import io.quorate.node.links.source.SourceCalls.Distance;
 import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.EpochEnd;
 import io.quorate.node.links.source.SourceCalls.Fetched;
@@ -13,6 +15,7 @@ import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.links.source.SourceCalls.Topic;
 import io.quorate.node.seam.GuardedLoop;
+import io.quorate.raft.log.Payload;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -21,11 +24,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The {@link SourceCalls} of one link, whose answers come on the event loop. Event loop only. */
 public final class Source {
+    /** A connection that carries less than this in a second gets a warning. */
+    private static final long SLOW_BYTES = 10 << 20;
+
+    /** A shorter round trip is mostly the broker's work. */
+    private static final long FAR_MILLIS = 20;
+
     private final String name;
     private final Result<SourceCalls> calls;
     private final GuardedLoop loop;
@@ -38,14 +48,24 @@ public final class Source {
 
     /** @param clusterId the source must have this id; empty for any */
     public void describe(String clusterId, Optional<Set<String>> topics, Consumer<Result<Cluster>> answer) {
-        Consumer<Result<Cluster>> checked = onLoop(
-                result -> answer.accept(result.flatMap(cluster -> clusterId.isEmpty() || clusterId.equals(cluster.id())
-                        ? new Result.Ok<>(cluster)
+        Consumer<Result<Cluster>> checked = ofCluster(clusterId, Cluster::id, answer);
+        calls.orRefuse(checked, open -> open.describe(topics, checked));
+    }
+
+    /** @param clusterId the source must have this id; empty for any */
+    public void readAccess(String clusterId, Payload knownDigest, Consumer<Result<Access>> answer) {
+        Consumer<Result<Access>> checked = ofCluster(clusterId, Access::clusterId, answer);
+        calls.orRefuse(checked, open -> open.readAccess(knownDigest, checked));
+    }
+
+    private <T> Consumer<Result<T>> ofCluster(String clusterId, Function<T, String> idOf, Consumer<Result<T>> answer) {
+        return onLoop(result ->
+                answer.accept(result.flatMap(value -> clusterId.isEmpty() || clusterId.equals(idOf.apply(value))
+                        ? new Result.Ok<>(value)
                         : new Result.Refused<>(Refusal.of(
                                 Reason.SOURCE_UNAVAILABLE,
-                                "the source is cluster \"" + cluster.id() + "\", but the link copies \"" + clusterId
-                                        + "\"; correct " + name + ".properties in links.sources_dir")))));
-        calls.orRefuse(checked, open -> open.describe(topics, checked));
+                                "the source is cluster \"" + idOf.apply(value) + "\", but the link copies \""
+                                        + clusterId + "\"; correct " + name + ".properties in links.sources_dir")))));
     }
 
     public void readSettings(Set<String> topics, Consumer<Result<Map<String, Map<String, String>>>> answer) {
@@ -62,6 +82,26 @@ public final class Source {
         } else {
             calls.orRefuse(onLoop(answer), open -> open.readGroups(topics, onLoop(answer)));
         }
+    }
+
+    /** Answers with a warning if the source's send buffer is too small for its distance, as far as it tells. */
+    public void findSlowness(Consumer<Optional<String>> answer) {
+        Consumer<Result<Distance>> judged = onLoop(result -> answer.accept(
+                result instanceof Result.Ok<Distance> known ? slownessOf(known.value()) : Optional.empty()));
+        calls.orRefuse(judged, open -> open.measure(judged));
+    }
+
+    static Optional<String> slownessOf(Distance distance) {
+        long millis = distance.roundTripMillis();
+        if (millis < FAR_MILLIS
+                || distance.sendBufferBytes() <= 0
+                || distance.sendBufferBytes() * 1_000 / millis >= SLOW_BYTES) {
+            return Optional.empty();
+        }
+        return Optional.of("a round trip to the source takes " + millis + " ms, and its socket.send.buffer.bytes is "
+                + distance.sendBufferBytes() + ", so a partition is copied at about "
+                + distance.sendBufferBytes() * 1_000 / millis / 1_024
+                + " KiB/s; set that to -1 on its brokers");
     }
 
     public void findEnds(List<Target> targets, Consumer<Map<Partition, Result<Ends>>> answer) {

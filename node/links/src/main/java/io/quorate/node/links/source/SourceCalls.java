@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.source;
 
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.link.LinkStep;
+import io.quorate.raft.log.Payload;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +22,15 @@ import java.util.function.Consumer;
 public interface SourceCalls extends AutoCloseable {
     /** A batch of the source may have this size. */
     int MAX_BATCH_BYTES = 16 << 20;
+
+    /** The limits of a cluster keep its users and rules well below this size. */
+    int MAX_ACCESS_BYTES = 32 << 20;
+
+    /** The answer to {@link #readAccess} from any source but a Quorate. */
+    Refusal NO_QUORATE = Refusal.of(
+            Refusal.Reason.FEATURE_NOT_ENABLED,
+            "the source is Kafka, which reveals no passwords, or a Quorate that is older than links; create the link without"
+                    + " --standby, and run `quorate link copy-access`");
 
     record Partition(String topic, int number) implements Comparable<Partition> {
         private static final Comparator<Partition> ORDER =
@@ -83,10 +94,16 @@ public interface SourceCalls extends AutoCloseable {
         }
     }
 
+    /** @param copy see {@link io.quorate.node.cluster.security.AccessState#copyUnless} */
+    record Access(String clusterId, Payload copy) {}
+
+    /** @param sendBufferBytes that of a broker's connections; negative if its system fits it to the round trip */
+    record Distance(long roundTripMillis, long sendBufferBytes) {}
+
     /** Describes these topics, or all that the login may see. It creates none. */
     void describe(Optional<Set<String>> topics, Consumer<Result<Cluster>> answer);
 
-    /** Answers with the effective settings of each topic, in Kafka's names and notation. */
+    /** Answers with the effective settings of each topic, in Kafka's names and notation. A Quorate adds its own, such as {@code compaction}. */
     void readSettings(Set<String> topics, Consumer<Result<Map<String, Map<String, String>>>> answer);
 
     /** Reads the stable offset before the high watermark. Each target gets an answer. */
@@ -115,6 +132,21 @@ public interface SourceCalls extends AutoCloseable {
      * list is surely complete, as far as the login may see groups. A transaction that has staged an offset refuses it too.
      */
     void readGroups(Set<String> topics, Consumer<Result<List<Group>>> answer);
+
+    /**
+     * Answers with all users and rules of a Quorate, as they were at one moment during the call.
+     *
+     * @param knownDigest that of the last copy; empty if there is none
+     */
+    default void readAccess(Payload knownDigest, Consumer<Result<Access>> answer) {
+        answer.accept(new Result.Refused<>(NO_QUORATE));
+    }
+
+    /** Measures the way to one broker. It is refused unless that broker tells its send buffer. */
+    default void measure(Consumer<Result<Distance>> answer) {
+        answer.accept(new Result.Refused<>(
+                Refusal.of(Refusal.Reason.SOURCE_UNAVAILABLE, "the source does not tell its send buffer")));
+    }
 
     /** Refuses the calls that are under way, and ends all connections and threads. It does not block. */
     @Override

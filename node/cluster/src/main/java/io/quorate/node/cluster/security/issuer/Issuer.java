@@ -32,6 +32,16 @@ public record Issuer(StoredIssuer stored) {
         return stored.getName();
     }
 
+    /** Returns what administrators have set, without the outcome of any fetch. */
+    public StoredIssuer asDeclared() {
+        return StoredIssuer.newBuilder()
+                .setName(name())
+                .setSettings(stored.getSettings())
+                .setFixedKeys(stored.getFixedKeys())
+                .addAllKeys(stored.getFixedKeys() ? stored.getKeysList() : List.of())
+                .build();
+    }
+
     /** Changes with each setting by which tokens are judged. */
     public long stamp() {
         return stored.getStamp();

@@ -54,6 +54,8 @@ public enum AccessHistory {
         return entry.type() == EntryType.COMMAND
                 && MetadataCodec.decode(entry.payload()).change() instanceof Change.Access access
                 && (access.change().unwrapped() instanceof AccessChange.CreateUser
-                        || access.change() instanceof AccessChange.Bootstrap);
+                        || access.change() instanceof AccessChange.Bootstrap
+                        || (access.change() instanceof AccessChange.Copied copied
+                                && copied.steps().stream().anyMatch(AccessChange.PutUser.class::isInstance)));
     }
 }

@@ -103,7 +103,8 @@ public final class SecurityDuties implements NodeService {
         }
     }
 
-    void change(AccessChange change, Consumer<Result<Integer>> answer) {
+    /** See {@link io.quorate.node.cluster.security.Security#change}. */
+    public void change(AccessChange change, Consumer<Result<Integer>> answer) {
         node.metadata()
                 .changeAccess(
                         change,
@@ -113,7 +114,8 @@ public final class SecurityDuties implements NodeService {
                                         : new Result.Ok<>(((Outcome.AccessChanged) outcome).things())));
     }
 
-    void audit(AuditEvent event) {
+    /** See {@link io.quorate.node.cluster.security.Security#audit}. */
+    public void audit(AuditEvent event) {
         if (isAudited() && audit.add(event)) {
             workSoon();
         }
