@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.links.standby;
+
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.SecurityMode;
+import io.quorate.node.cluster.security.AccessCodec;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.raft.log.Payload;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** The users and rules of both sides at one moment, and the plan that makes them equal. */
+record Comparison(AccessCodec.Copy source, AccessState.Image here, AccessPlan plan) {
+    /** Reads a new copy. Event loop only. */
+    static void make(NodeContext node, Payload copy, Consumer<Result<Comparison>> answer) {
+        make(node, () -> AccessCodec.decodeCopy(copy), answer);
+    }
+
+    /** The largest cluster takes too long for the event loop, so a reader does the work. */
+    private static void make(NodeContext node, Supplier<AccessCodec.Copy> copy, Consumer<Result<Comparison>> answer) {
+        AccessState.Image here = node.registry().access().image();
+        long nowMillis = node.time().millis();
+        node.loop().offload(node.readers(), () -> of(copy, here, nowMillis), answer, node.loop()::fail);
+    }
+
+    private static Result<Comparison> of(Supplier<AccessCodec.Copy> copy, AccessState.Image here, long nowMillis) {
+        try {
+            AccessCodec.Copy source = copy.get();
+            return new Result.Ok<>(new Comparison(source, here, new AccessPlan(here, source.image(), nowMillis)));
+        } catch (IllegalArgumentException unreadable) {
+            return new Result.Refused<>(Refusal.of(Reason.SOURCE_UNAVAILABLE, String.valueOf(unreadable.getMessage())));
+        }
+    }
+
+    /** Compares the same copy with this cluster as it is now. Event loop only. */
+    void renew(NodeContext node, Consumer<Result<Comparison>> answer) {
+        if (node.registry().access().revision() == here.revision()) {
+            answer.accept(new Result.Ok<>(this));
+        } else {
+            make(node, () -> source, answer);
+        }
+    }
+
+    /** Whether the registry has all of this copy that it can take. */
+    boolean isStored() {
+        return plan.steps().isEmpty() && here.copied().equals(source.history());
+    }
+
+    /** The mode does not follow, because that could shut out the clients or a listener of this cluster. */
+    Optional<String> whyOpen() {
+        return source.image().mode() == SecurityMode.ON && here.mode() != SecurityMode.ON
+                ? Optional.of(
+                        "security is on at the source, but not here, so the copied rules protect nothing; run `quorate"
+                                + " security enable`")
+                : Optional.empty();
+    }
+}
