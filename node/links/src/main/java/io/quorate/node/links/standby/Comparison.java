@@ -7,9 +7,13 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.User;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.raft.log.Payload;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -48,6 +52,19 @@ record Comparison(AccessCodec.Copy source, AccessState.Image here, AccessPlan pl
     /** Whether the registry has all of this copy that it can take. */
     boolean isStored() {
         return plan.steps().isEmpty() && here.copied().equals(source.history());
+    }
+
+    /** Returns the local administrators that the source lacks, has disabled, or has deprived of their flag. */
+    List<String> unmatchedAdministrators() {
+        Map<String, User> theirs = new TreeMap<>();
+        source.image().users().forEach(user -> theirs.put(user.name(), user));
+        return here.users().stream()
+                .filter(user -> user.enabled() && plan.localAdministrators().contains(user.name()))
+                .filter(user -> Optional.ofNullable(theirs.get(user.name()))
+                        .filter(other -> other.enabled() && (other.administrator() || !user.administrator()))
+                        .isEmpty())
+                .map(User::name)
+                .toList();
     }
 
     /** The mode does not follow, because that could shut out the clients or a listener of this cluster. */

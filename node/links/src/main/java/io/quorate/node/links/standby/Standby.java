@@ -110,6 +110,14 @@ public final class Standby {
             amended.addTroubles(BEHIND + "their copy is slow; check the source and the network");
         }
         known.flatMap(Comparison::whyOpen).ifPresent(amended::addTroubles);
+        // The other side has once copied the administrators of a reversed link, so it has revoked those that it lacks.
+        known.filter(any -> isReversed())
+                .map(Comparison::unmatchedAdministrators)
+                .filter(names -> !names.isEmpty())
+                .ifPresent(names ->
+                        amended.addTroubles("these administrators stay as this cluster's own, but the source has"
+                                + " revoked them or lacks them: " + StandbyCheck.some(names)
+                                + "; revoke them here, or create them there"));
         return amended.build();
     }
 
@@ -125,6 +133,11 @@ public final class Standby {
         return node.registry().links().find(link.getName()) instanceof Result.Ok<StoredLink> found
                 && StandbyRule.follows(found.value())
                 && found.value().getSourceClusterId().equals(link.getSourceClusterId());
+    }
+
+    private boolean isReversed() {
+        return node.registry().links().find(link.getName()) instanceof Result.Ok<StoredLink> found
+                && found.value().getReservedTopicsCount() > 0;
     }
 
     private void pass() {

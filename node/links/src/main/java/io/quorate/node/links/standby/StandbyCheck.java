@@ -88,7 +88,7 @@ public record StandbyCheck(NodeContext node, StoredLink link, Consumer<String> p
         };
     }
 
-    private static String some(Collection<String> all) {
+    static String some(Collection<String> all) {
         List<String> first = all.stream().limit(5).toList();
         return String.join(", ", first)
                 + (all.size() > first.size() ? " and " + (all.size() - first.size()) + " more" : "");
