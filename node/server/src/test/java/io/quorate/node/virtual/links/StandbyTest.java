@@ -253,14 +253,16 @@ class StandbyTest {
         Stream.of(administrator("root"), administrator("boss"), user("ada"))
                 .forEach(change ->
                         SecuredCluster.change(regions.east.cluster, change).value());
-        regions.link();
+        assertTrue(
+                regions.west.create(request -> request.setStandby(true)).value().getCreated());
+        regions.awaitCopied(regions.west);
         regions.isCut = true;
-        assertTrue(regions.west
+        String risks = regions.west
                 .tryPromotion(request -> request.setForce(true).setDryRun(true))
                 .value()
                 .getRisksList()
-                .toString()
-                .contains("users and rules are copied until 2"));
+                .toString();
+        assertTrue(risks.contains("users and rules are copied until 2"), risks);
         regions.west.promote(request -> request.setForce(true));
         Stream.of(new AccessChange.DeleteUser("boss"), new AccessChange.DeleteUser("ada"), user("bob"))
                 .forEach(change ->
