@@ -110,6 +110,7 @@ class ArchitectureTest {
             "AccessState.rules",
             "AccessState.rulesOf",
             "AccessState.decide",
+            "AccessState.copyUnless",
             "AccessState.image");
 
     private static final String[] GRPC_AND_PROTOBUF = {

@@ -9,7 +9,9 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.cluster.link.StandbyRule;
 import io.quorate.node.cluster.maintenance.Maintenance;
 import io.quorate.node.cluster.metadata.NodeRecord.State;
 import io.quorate.node.cluster.queue.QueueCatalog;
@@ -419,7 +421,7 @@ public final class MetadataStateMachine implements StateMachine {
             case RESTORE_TOPIC -> topicRules.restoreTopic((Change.RestoreTopic) change);
             case ALTER_TOPIC -> topicRules.alter((Change.AlterTopic) change, false);
             case LINK_TOPIC -> topicRules.linkTopic((Change.LinkTopic) change);
-            case LINKS -> topicRules.changeLinks(((Change.Links) change).change());
+            case LINKS -> changeLinks(((Change.Links) change).change());
             case DELETE_TOPIC -> topicRules.delete((Change.DeleteTopic) change);
         };
     }
@@ -492,10 +494,22 @@ public final class MetadataStateMachine implements StateMachine {
     }
 
     private Outcome changeAccess(AccessChange change) {
-        Result<Integer> result = access.apply(change);
+        Optional<Refusal> late = change instanceof AccessChange.Copied copied
+                ? StandbyRule.whyNot(links, copied.link())
+                : Optional.empty();
+        Result<Integer> result = late.isPresent() ? new Result.Refused<>(late.get()) : access.apply(change);
         return result instanceof Result.Refused<Integer> refused
                 ? new Outcome.Refused(refused.refusal())
                 : new Outcome.AccessChanged(((Result.Ok<Integer>) result).value());
+    }
+
+    private Outcome changeLinks(LinkChange change) {
+        Optional<String> copier = StandbyRule.copier(links);
+        Outcome outcome = topicRules.changeLinks(change);
+        if (!StandbyRule.copier(links).equals(copier)) {
+            access.forgetSource();
+        }
+        return outcome;
     }
 
     private Outcome changeQueues(QueueChange change, EntryId entry) {

@@ -25,6 +25,10 @@ final class CopiedSettings {
             TopicSetting.SEGMENT_MS,
             TopicSetting.MESSAGE_TIMESTAMP_TYPE);
 
+    /** Only a Quorate tells the first of these. It may keep every record of a topic whose policy is {@code compact}. */
+    private static final List<TopicSetting<?>> OF_QUORATE =
+            List.of(TopicSetting.COMPACTION, TopicSetting.RETENTION_QUEUES, TopicSetting.TAKES_DEAD_LETTERS);
+
     private CopiedSettings() {}
 
     static Result<TopicSettings.Change> of(Map<String, String> source) {
@@ -54,6 +58,16 @@ final class CopiedSettings {
         }
         Optional.ofNullable(source.get("max.message.bytes"))
                 .ifPresent(text -> texts.put(TopicSetting.MAX_BATCH_BYTES.name(), TopicSettings.OF_KAFKA + text));
-        return TopicSettings.Change.NONE.with(texts);
+        TopicSettings.Change resets = TopicSettings.Change.NONE;
+        for (TopicSetting<?> own :
+                source.containsKey(TopicSetting.COMPACTION.name()) ? OF_QUORATE : List.<TopicSetting<?>>of()) {
+            String text = source.getOrDefault(own.name(), "");
+            if (text.isEmpty()) {
+                resets = resets.without(own);
+            } else {
+                texts.put(own.name(), text);
+            }
+        }
+        return resets.with(texts);
     }
 }

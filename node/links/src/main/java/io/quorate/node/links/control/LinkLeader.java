@@ -14,6 +14,7 @@ import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.groups.api.CopiedOffsets;
 import io.quorate.node.links.copy.PartitionReport;
 import io.quorate.node.links.source.Source;
+import io.quorate.node.links.standby.Standby;
 import io.quorate.node.text.ShellWords;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkedTopic;
@@ -44,6 +45,7 @@ public final class LinkLeader {
     private final Supplier<CopiedOffsets.Stamp> stamps;
     private final LinkStatus status;
     private final Tombstones tombstones;
+    private final Standby standby;
     private final long sinceMillis;
 
     /** The answers to the promotions that are under way, by whether they are forced. A forced one must not wait for a source. */
@@ -67,10 +69,12 @@ public final class LinkLeader {
         this.stamps = stamps;
         this.status = new LinkStatus(node);
         this.tombstones = new Tombstones(node);
+        this.standby = new Standby(node, link, source);
         this.sinceMillis = node.time().millis();
     }
 
     public void start() {
+        standby.start();
         if (!isFenced()) {
             new Rounds(this).begin();
         }
@@ -78,6 +82,7 @@ public final class LinkLeader {
 
     public void stop() {
         isStopped = true;
+        standby.stop();
         node.warnings().clear(subject());
         Refusal lost = Refusal.of(
                 Reason.LEADERSHIP_LOST,
@@ -86,7 +91,7 @@ public final class LinkLeader {
     }
 
     public LinkDescription describe() {
-        return status.describe(link(), topics());
+        return standby.amend(status.describe(link(), topics()));
     }
 
     public void promote(PromoteLinkRequest request, Consumer<Result<PromoteLinkResponse>> answer) {
@@ -178,6 +183,10 @@ public final class LinkLeader {
 
     LinkStatus status() {
         return status;
+    }
+
+    Standby standby() {
+        return standby;
     }
 
     Tombstones tombstones() {

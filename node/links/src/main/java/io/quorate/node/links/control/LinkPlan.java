@@ -11,6 +11,7 @@ import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.links.source.SourceCalls.Topic;
+import io.quorate.node.links.standby.StandbyCheck;
 import io.quorate.v1.CreateLinkResponse;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -55,7 +56,7 @@ public final class LinkPlan {
                         tryFetches(
                                 firstOfEach(targets),
                                 ends,
-                                () -> countGroups(
+                                () -> checkRest(
                                         selected,
                                         () -> answer.accept(new Result.Ok<>(plan.addAllProblems(problems.toList())
                                                 .addAllWarnings(warnings.toList())
@@ -127,13 +128,17 @@ public final class LinkPlan {
         });
     }
 
-    private void countGroups(TopicSync.Selected selected, Runnable then) {
+    /** Checks the groups, the way to the source, and the users of a standby. */
+    private void checkRest(TopicSync.Selected selected, Runnable then) {
         source.readGroups(new TreeSet<>(selected.settings().keySet()), result -> {
             result.ifOkOrElse(
                     groups -> plan.setGroups(groups.size()),
                     refusal -> (refusal.reason() == Reason.PERMISSION_DENIED ? problems : warnings)
                             .add("the groups cannot be read: " + refusal.message()));
-            then.run();
+            source.findSlowness(slowness -> {
+                slowness.ifPresent(warnings::add);
+                new StandbyCheck(node, link, problems::add, warnings::add).run(source, then);
+            });
         });
     }
 }

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * One attempt to promote topics. It reads the source twice, and demands that nothing has moved, that nothing is open, and that
@@ -80,8 +81,19 @@ final class Promotion {
                     first -> leader.after(
                             QUIET_MILLIS,
                             () -> leader.readSource(again -> again.orRefuse(
-                                    answer, second -> leader.askCopies(copies -> decide(first, second, copies)))))));
+                                    answer,
+                                    second -> copyUsers(
+                                            () -> leader.askCopies(copies -> decide(first, second, copies))))))));
         }));
+    }
+
+    private void copyUsers(Runnable then) {
+        leader.standby().catchUp(behind -> {
+            if (!request.getAcceptDifferences()) {
+                behind.forEach(obstacles::add);
+            }
+            then.run();
+        });
     }
 
     /** The source may have a topic that the link lacks, even if all that it has are promoted. */
@@ -132,7 +144,8 @@ final class Promotion {
         risks = leader.isFenced()
                 ? List.of("a reversal has fenced this cluster, and the other one may have taken writes since;"
                         + " their records are missing here")
-                : force.risks(open);
+                : Stream.concat(force.risks(open).stream(), leader.standby().risk().stream())
+                        .toList();
         if (!obstacles.isEmpty() || request.getDryRun()) {
             respond();
         } else {

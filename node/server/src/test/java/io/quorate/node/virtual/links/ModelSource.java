@@ -7,6 +7,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.links.source.LinkSources;
 import io.quorate.node.links.source.SourceCalls;
 import io.quorate.node.links.source.SourceCalls.Partition;
@@ -31,6 +32,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -167,6 +169,14 @@ final class ModelSource {
     String clusterId = "old";
     boolean isDown;
     boolean mayRead = true;
+
+    /** Only a Quorate gives its users to a standby. */
+    boolean isQuorate = true;
+
+    AccessState access = new AccessState();
+
+    /** Sees or damages each answer to a standby. */
+    UnaryOperator<Payload> onAccess = UnaryOperator.identity();
 
     /** The topics that the login may not describe. */
     final Set<String> forbidden = new TreeSet<>();
@@ -396,6 +406,15 @@ final class ModelSource {
 
         private <T> Consumer<T> holdingBack(Consumer<Runnable> delivery, Consumer<T> answer) {
             return result -> delivery.accept(() -> answer.accept(result));
+        }
+
+        @Override
+        public void readAccess(Payload knownDigest, Consumer<Result<Access>> answer) {
+            if (isQuorate) {
+                answerIfUp(() -> new Access(clusterId, onAccess.apply(access.copyUnless(knownDigest))), answer);
+            } else {
+                SourceCalls.super.readAccess(knownDigest, answer);
+            }
         }
 
         @Override

@@ -318,6 +318,14 @@ final class QuorateSource implements SourceCalls {
     }
 
     @Override
+    public void readAccess(Payload knownDigest, Consumer<Result<Access>> answer) {
+        atRegistry(
+                (node, done) -> done.accept(new Result.Ok<>(new Access(
+                        other.clusterId, node.runtime().security().state().copyUnless(knownDigest)))),
+                answer);
+    }
+
+    @Override
     public void close() {
         // It has no connections.
     }
