@@ -20,7 +20,7 @@ final class Findings {
         private final List<String> first = new ArrayList<>();
         private long count;
 
-        private Sentences(String label) {
+        Sentences(String label) {
             this.label = label;
         }
 
@@ -40,7 +40,7 @@ final class Findings {
             return count;
         }
 
-        private List<String> lines() {
+        List<String> lines() {
             List<String> lines = new ArrayList<>();
             first.forEach(sentence -> lines.add(label + ": " + TextBytes.escaped(sentence)));
             if (count > first.size()) {
@@ -49,7 +49,7 @@ final class Findings {
             return lines;
         }
 
-        private Map<String, Object> json() {
+        Map<String, Object> json() {
             return Json.object("count", count, "first", first);
         }
     }

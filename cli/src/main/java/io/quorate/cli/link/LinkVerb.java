@@ -47,7 +47,9 @@ public final class LinkVerb extends VerbGroup {
                 new DescribeVerb(context),
                 new CopyAccessVerb(context),
                 new VerifyVerb(context),
+                new FenceVerb(context),
                 new PromoteVerb(context),
+                new CopyBackVerb(context),
                 new DeleteVerb(context));
     }
 
@@ -199,7 +201,7 @@ public final class LinkVerb extends VerbGroup {
             aliases = "rm",
             header = "Delete a link whose topics are all promoted, and keep those.",
             description =
-                    "Afterwards nothing notices a write to the source, and the topics cannot be verified any more.")
+                    "Afterwards nothing notices a write to the source, and the topics cannot be verified or copied back any more.")
     private static final class DeleteVerb extends ClientVerb {
         @Parameters(paramLabel = "LINK", description = "Its name.")
         private String link = "";

@@ -7,8 +7,6 @@ import io.quorate.node.links.proof.PartitionRecords.Entry;
 import io.quorate.node.links.proof.PartitionRecords.OutOfRangeException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -54,9 +52,6 @@ final class RecordComparison {
         void onCompared(long offset);
     }
 
-    /** Half of a key's SHA-256, since keys can be large. */
-    private record KeyHash(long high, long low) {}
-
     private record Suspect(long offset, boolean atSource, boolean isTombstone) {}
 
     private final PartitionRecords source;
@@ -64,8 +59,7 @@ final class RecordComparison {
     private final boolean compacted;
     private final int maxSuspects;
     private final Listener listener;
-    private final MessageDigest digest;
-    private final Map<KeyHash, Suspect> suspects = new HashMap<>();
+    private final Map<RecordHash, Suspect> suspects = new HashMap<>();
     /** Both sides have been read up to this offset. */
     private long position;
 
@@ -78,11 +72,6 @@ final class RecordComparison {
         this.compacted = compacted;
         this.maxSuspects = maxSuspects;
         this.listener = listener;
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
     }
 
     /**
@@ -199,7 +188,7 @@ final class RecordComparison {
         position = record.offset() + 1;
         ByteBuffer key = record.key();
         if (compacted && key != null) {
-            suspects.put(hash(key), new Suspect(record.offset(), atSource, record.value() == null));
+            suspects.put(RecordHash.of(key), new Suspect(record.offset(), atSource, record.value() == null));
         } else {
             listener.onDifference(record.offset(), "only " + nameOf(atSource) + " has this record");
         }
@@ -209,7 +198,7 @@ final class RecordComparison {
     private boolean clear(Entry later) {
         ByteBuffer key = later.key();
         if (key != null && !suspects.isEmpty()) {
-            suspects.remove(hash(key));
+            suspects.remove(RecordHash.of(key));
         }
         return !suspects.isEmpty();
     }
@@ -274,7 +263,7 @@ final class RecordComparison {
         NavigableMap<Long, Long> found = new TreeMap<>();
         scan(atSource ? source : copy, from, until, record -> {
             ByteBuffer key = record.key();
-            Suspect suspect = key == null ? null : suspects.get(hash(key));
+            Suspect suspect = key == null ? null : suspects.get(RecordHash.of(key));
             if (suspect != null && concerns.test(suspect)) {
                 if (record.value() == null) {
                     found.remove(suspect.offset());
@@ -302,7 +291,7 @@ final class RecordComparison {
     }
 
     /** Shows the kept records of a range to a visitor, as long as that returns true. */
-    private static void scan(PartitionRecords side, long from, long until, Predicate<Entry> visitor)
+    static void scan(PartitionRecords side, long from, long until, Predicate<Entry> visitor)
             throws IOException {
         long next = from < until ? Math.max(from, side.start()) : until;
         while (next < until) {
@@ -320,12 +309,6 @@ final class RecordComparison {
                 next = Math.max(next, start);
             }
         }
-    }
-
-    private KeyHash hash(ByteBuffer key) {
-        digest.update(key.duplicate());
-        ByteBuffer hash = ByteBuffer.wrap(digest.digest());
-        return new KeyHash(hash.getLong(), hash.getLong());
     }
 
     private static String nameOf(boolean atSource) {

@@ -38,9 +38,6 @@ final class Verification {
     private static final int MAX_FAILURES = 5;
     /** So one damaged partition does not hide the others. */
     private static final int NAMED_PER_PARTITION = 5;
-    /** A suspect of {@link RecordComparison} takes up to 200 bytes, and they get a quarter of the heap. */
-    private static final int MAX_SUSPECTS =
-            (int) Math.min(4_000_000, Runtime.getRuntime().maxMemory() / 4 / 200);
     /** A link copies offsets once a second, so an offset that differs gets this many further looks. */
     private static final int FURTHER_LOOKS = 5;
 
@@ -232,7 +229,7 @@ final class Verification {
             }
         };
         long start = subject.promoted ? 0 : subject.starts.get(partition.number());
-        long sourceEnd = new RecordComparison(source.records(partition), copy, compacted, MAX_SUSPECTS, listener)
+        long sourceEnd = new RecordComparison(source.records(partition), copy, compacted, RecordHash.MAX_KEPT, listener)
                 .compare(start, end, subject.promoted);
         subject.settled &= subject.promoted || sourceEnd == end;
         findings.partitions++;

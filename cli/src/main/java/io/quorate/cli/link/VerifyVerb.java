@@ -2,9 +2,7 @@
 package io.quorate.cli.link;
 
 import io.quorate.cli.base.CliContext;
-import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.Pause;
-import io.quorate.cli.base.Progress;
 import io.quorate.cli.output.Json;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.link.LinkInfo;
@@ -13,9 +11,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.Timer;
-import java.util.TimerTask;
-import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -29,7 +24,6 @@ import picocli.CommandLine.Option;
         defaultValueProvider = LinkVerb.LongTimeout.class)
 final class VerifyVerb extends SourceVerb {
     private static final long ROUND_MILLIS = 1_000;
-    private static final long PAINT_MILLIS = 200;
 
     @Option(
             names = "--topic",
@@ -46,25 +40,13 @@ final class VerifyVerb extends SourceVerb {
         Findings findings;
         try (QuorateClient client = connect()) {
             LinkInfo info = client.links().describe(link);
-            Set<String> chosen = choose(info);
+            Set<String> chosen = choose(info, topics);
             try (SourceReader source = openSource(info)) {
                 Verification verification =
                         new Verification(client, source, timeout(), () -> Pause.millis(ROUND_MILLIS));
-                Timer painter = new Timer("quorate-progress", /* isDaemon= */ true);
-                try (Progress progress = new Progress(terminal(), verification::progress)) {
-                    painter.schedule(
-                            new TimerTask() {
-                                @Override
-                                public void run() {
-                                    progress.tick();
-                                }
-                            },
-                            PAINT_MILLIS,
-                            PAINT_MILLIS);
-                    findings = verification.run(chosen, () -> client.links().describe(link));
-                } finally {
-                    painter.cancel();
-                }
+                findings = withProgress(
+                        verification::progress,
+                        () -> verification.run(chosen, () -> client.links().describe(link)));
             }
             if (topics.isEmpty()) {
                 info.troubles().forEach(trouble -> findings.notes.add("the link has a trouble: " + trouble));
@@ -72,19 +54,5 @@ final class VerifyVerb extends SourceVerb {
         }
         (output.isJson() ? List.of(Json.write(findings.json())) : findings.lines()).forEach(terminal()::println);
         return findings.exitCode();
-    }
-
-    private Set<String> choose(LinkInfo info) {
-        Set<String> all = new TreeSet<>();
-        info.topics().forEach(topic -> all.add(topic.name()));
-        for (String topic : topics) {
-            if (!all.contains(topic)) {
-                throw CliException.notFound(
-                        "UNKNOWN_TOPIC",
-                        "link " + link + " has no topic " + topic,
-                        "quorate link describe NAME shows its topics");
-            }
-        }
-        return topics.isEmpty() ? all : new TreeSet<>(topics);
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /**
- * How does an operator move topics here from Kafka, and prove that nothing differs?
+ * How does an operator move topics here from Kafka, prove that nothing differs, and return?
  *
  * <p>Start with {@link io.quorate.cli.link.LinkVerb}.
  */

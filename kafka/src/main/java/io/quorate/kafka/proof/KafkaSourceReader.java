@@ -7,6 +7,7 @@ import io.quorate.kafka.source.SourceFile;
 import io.quorate.node.links.proof.PartitionRecords;
 import io.quorate.node.links.proof.SourceAccess;
 import io.quorate.node.links.proof.SourceReader;
+import io.quorate.node.links.proof.SourceWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,6 +47,23 @@ public final class KafkaSourceReader implements SourceReader {
     public static final class Provider implements Opener {
         @Override
         public SourceReader open(Path sourceFile, Duration timeout) throws IOException {
+            try {
+                return new KafkaSourceReader(properties(sourceFile, timeout), timeout);
+            } catch (KafkaException e) {
+                throw failure(e);
+            }
+        }
+
+        @Override
+        public SourceWriter openWriter(Path sourceFile, Duration timeout) throws IOException {
+            try {
+                return new KafkaSourceWriter(properties(sourceFile, timeout));
+            } catch (KafkaException e) {
+                throw failure(e);
+            }
+        }
+
+        private static Map<String, Object> properties(Path sourceFile, Duration timeout) throws IOException {
             Map<String, Object> properties = new HashMap<>();
             SourceFile.read(sourceFile)
                     .clientProperties()
@@ -55,11 +73,7 @@ public final class KafkaSourceReader implements SourceReader {
             properties.put("default.api.timeout.ms", millis);
             properties.put("request.timeout.ms", Math.min(millis, 30_000));
             properties.put("enable.metrics.push", false);
-            try {
-                return new KafkaSourceReader(properties, timeout);
-            } catch (KafkaException e) {
-                throw failure(e);
-            }
+            return properties;
         }
     }
 
@@ -157,7 +171,11 @@ public final class KafkaSourceReader implements SourceReader {
         if (acls.isEmpty()) {
             access.leaveOut("all ACLs", "the source has no authorizer, so it allows everything");
         }
+        Fences fences = new Fences(acls.orElse(List.of()));
         for (AclBinding acl : acls.orElse(List.of())) {
+            if (fences.isPartOfFence(acl)) {
+                continue;
+            }
             access.addAcl(
                     new AclCreation()
                             .setResourceType(acl.pattern().resourceType().code())
@@ -220,12 +238,14 @@ public final class KafkaSourceReader implements SourceReader {
         }
     }
 
-    /** Kafka's clients often have the real reason only in a cause. */
     static IOException failure(Throwable error) {
+        return new IOException("the source cannot be read: " + describe(error), error);
+    }
+
+    /** Kafka's clients often have the real reason only in a cause. */
+    static String describe(Throwable error) {
         Throwable cause = error.getCause();
-        return new IOException(
-                "the source cannot be read: " + error.getClass().getSimpleName() + ": " + error.getMessage()
-                        + (cause == null ? "" : ": " + cause.getMessage()),
-                error);
+        return error.getClass().getSimpleName() + ": " + error.getMessage()
+                + (cause == null ? "" : ": " + cause.getMessage());
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /**
- * How does the command read a link's source with Kafka's ordinary clients?
+ * How does the command read and change a link's source, without any code of the link?
  *
  * <p>Start with {@link io.quorate.kafka.proof.KafkaSourceReader}.
  */

@@ -17,6 +17,9 @@ public interface SourceReader extends AutoCloseable {
          * @throws IllegalArgumentException if the source's file is not valid
          */
         SourceReader open(Path sourceFile, Duration timeout) throws IOException;
+
+        /** As {@link #open}. */
+        SourceWriter openWriter(Path sourceFile, Duration timeout) throws IOException;
     }
 
     /** @param settings the effective ones; with Quorate's names and notation, as far as it has them */

@@ -1,0 +1,377 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.cli.link;
+
+import io.quorate.cli.base.CliException;
+import io.quorate.cli.base.Confirmation;
+import io.quorate.cli.base.ExitCode;
+import io.quorate.cli.output.Json;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.links.proof.PartitionRecords;
+import io.quorate.node.links.proof.PartitionRecords.OutOfRangeException;
+import io.quorate.node.links.proof.SourceReader;
+import io.quorate.node.links.proof.SourceReader.Partition;
+import io.quorate.node.links.proof.SourceWriter;
+import io.quorate.node.links.proof.SourceWriter.DeniedException;
+import io.quorate.node.links.proof.SourceWriter.Position;
+import io.quorate.node.links.proof.SourceWriter.RetriableException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+
+/**
+ * Copies the records since a promotion back to the source, and then sets the groups there. It checks all partitions before
+ * it writes, and again before it sets a group.
+ */
+final class CopyBack {
+    /** Half of Kafka's default limit. */
+    private static final int MAX_BATCH_BYTES = 512 << 10;
+
+    /** A login that a lifted fence still stops gets this many further attempts, since brokers learn of it later. */
+    private static final int ATTEMPTS_AFTER_LIFT = 10;
+
+    /** The topics in this cluster. */
+    interface Here {
+        State state() throws IOException;
+
+        PartitionRecords records(Partition partition);
+    }
+
+    /**
+     * @param ends of all partitions, in the order in which they are copied
+     * @param groups their offsets in these partitions
+     * @param activity a sentence for each open transaction, and for each group with members
+     */
+    record State(Map<Partition, Long> ends, SortedMap<String, Map<Partition, Position>> groups, List<String> activity) {}
+
+    /**
+     * @param promotedAt by partition. One that was added later is missing
+     * @param owner see {@link CopyBackFile}
+     * @param maxAttempts for one batch
+     */
+    record Request(
+            Map<Partition, Long> promotedAt,
+            Path file,
+            List<String> owner,
+            boolean acceptsDifferences,
+            long maxAttempts) {}
+
+    final Findings.Sentences obstacles = new Findings.Sentences("obstacle");
+    final Findings.Sentences differences = new Findings.Sentences("difference");
+
+    private final Here here;
+    private final SourceReader source;
+    private final SourceWriter writer;
+    private final Request request;
+    private final Runnable pause;
+    private final Map<Partition, ReturnedOffsets> offsets = new LinkedHashMap<>();
+    private final Map<Partition, PartitionReturn> returns = new LinkedHashMap<>();
+    private final Map<String, Map<String, String>> settings = new HashMap<>();
+    private final Map<Partition, Long> ends = new HashMap<>();
+    /** The starts of the partitions that have lost records before their copy. */
+    private final Map<Partition, Long> trimmed = new LinkedHashMap<>();
+
+    private final Set<String> lifted = new TreeSet<>();
+    private long records;
+    private long groups;
+    private volatile String place = "";
+
+    /** @param pause waits for about a second */
+    CopyBack(Here here, SourceReader source, SourceWriter writer, Request request, Runnable pause) {
+        this.here = here;
+        this.source = source;
+        this.writer = writer;
+        this.request = request;
+        this.pause = pause;
+    }
+
+    /** For any thread. */
+    String progress() {
+        return place;
+    }
+
+    /** Returns false if there are {@link #obstacles}. */
+    boolean run() throws IOException {
+        place = "checking both sides";
+        State state = here.state();
+        pause.run();
+        checkHere(state);
+        ends.putAll(state.ends());
+        checkTopics(state);
+        if (obstacles.count() > 0) {
+            return false;
+        }
+        try (CopyBackFile file = new CopyBackFile(request.file(), request.owner(), offsets)) {
+            offsets.forEach((partition, own) -> returns.put(
+                    partition,
+                    new PartitionReturn(
+                            own,
+                            here.records(partition),
+                            source.records(partition),
+                            writer,
+                            file,
+                            request.acceptsDifferences())));
+            if (!checkSource(state, file)) {
+                return false;
+            }
+            for (Partition partition : offsets.keySet()) {
+                if (!copy(partition, file)) {
+                    return false;
+                }
+            }
+            findLeftovers();
+            checkHere(state);
+            if (!checkSource(state, file)) {
+                return false;
+            }
+            setGroups(state, file);
+            file.force();
+        }
+        liftFence(settings.keySet());
+        return true;
+    }
+
+    private void checkHere(State before) throws IOException {
+        State now = here.state();
+        now.activity().forEach(obstacles::add);
+        now.ends().forEach((partition, end) -> {
+            if (!end.equals(before.ends().get(partition))) {
+                obstacles.add(partition + " still gets records here; stop its producers");
+            }
+        });
+        now.groups().forEach((group, positions) -> {
+            if (!positions.equals(before.groups().get(group))) {
+                obstacles.add("group " + group + " still commits here; stop its consumers");
+            }
+        });
+    }
+
+    private void checkTopics(State state) throws IOException {
+        Map<String, Integer> counts = new LinkedHashMap<>();
+        state.ends().forEach((partition, end) -> {
+            counts.merge(partition.topic(), 1, Integer::sum);
+            List<Long> wanted = state.groups().values().stream()
+                    .map(positions -> positions.get(partition))
+                    .filter(Objects::nonNull)
+                    .map(Position::offset)
+                    .toList();
+            offsets.put(
+                    partition,
+                    new ReturnedOffsets(partition, request.promotedAt().getOrDefault(partition, 0L), wanted));
+        });
+        for (Map.Entry<String, Integer> topic : counts.entrySet()) {
+            Optional<SourceReader.Topic> found = source.topic(topic.getKey());
+            int partitions = found.map(SourceReader.Topic::partitions).orElse(0);
+            if (partitions != topic.getValue()) {
+                obstacles.add(topic.getKey() + " has " + Confirmation.count(topic.getValue(), "partition")
+                        + " here, and " + partitions + " at the source; add those that a side lacks");
+            }
+            found.ifPresent(original -> settings.put(topic.getKey(), original.settings()));
+        }
+    }
+
+    private boolean checkSource(State state, CopyBackFile file) throws IOException {
+        for (Partition partition : offsets.keySet()) {
+            settle(partition);
+        }
+        source.groups().forEach((group, hasMembers) -> {
+            if (hasMembers && !unset(group, state, file).isEmpty()) {
+                obstacles.add("group " + group + " has members at the source; stop them");
+            }
+        });
+        return obstacles.count() == 0;
+    }
+
+    private boolean settle(Partition partition) throws IOException {
+        Optional<String> why = of(returns, partition).settle();
+        why.ifPresent(sentence -> obstacles.add(partition + ": " + sentence));
+        return why.isEmpty();
+    }
+
+    private boolean copy(Partition partition, CopyBackFile file) throws IOException {
+        ReturnedOffsets own = of(offsets, partition);
+        long end = of(ends, partition);
+        Runnable show = () -> place = "copying " + partition + " at offset " + own.next() + " of " + end;
+        long failures = 0;
+        while (own.next() < end) {
+            long start = here.records(partition).start();
+            if (start > own.next()) {
+                trimmed.put(partition, start);
+            }
+            long stored = own.stored();
+            IOException failure;
+            try {
+                if (file.producer().isEmpty()) {
+                    file.noteProducer(writer.newProducer());
+                }
+                if (of(returns, partition).copy(end, maxBatchBytes(partition.topic()), show)) {
+                    return true;
+                }
+                failure = new IOException("the source has confirmed a batch that its log lacks");
+            } catch (RetriableException | OutOfRangeException e) {
+                failure = e;
+                pause.run();
+            } catch (DeniedException e) {
+                // A super user passes the fence, which then stays until the end.
+                liftFence(Set.of(partition.topic()));
+                if (!lifted.contains(partition.topic()) || failures >= ATTEMPTS_AFTER_LIFT) {
+                    throw e;
+                }
+                failure = e;
+                pause.run();
+            } catch (IOException e) {
+                throw new IOException(partition + " from offset " + own.next() + " on: " + e.getMessage(), e);
+            }
+            if (!settle(partition)) {
+                return false;
+            }
+            failures = own.stored() > stored ? 0 : failures + 1;
+            if (failures >= request.maxAttempts()) {
+                throw CliException.unavailable("SOURCE_UNAVAILABLE", partition + ": " + failure.getMessage(), "");
+            }
+        }
+        return true;
+    }
+
+    /** Half of the limit leaves room for a batch that compression enlarges. */
+    private int maxBatchBytes(String topic) {
+        long limit = new TopicSettings(of(settings, topic), Map.of()).get(TopicSetting.MAX_BATCH_BYTES);
+        return limit > 0 ? (int) Math.min(MAX_BATCH_BYTES, limit / 2) : MAX_BATCH_BYTES;
+    }
+
+    private void findLeftovers() throws IOException {
+        for (ReturnedOffsets own : offsets.values()) {
+            Partition partition = own.partition;
+            records += own.stored();
+            if (own.stored() < of(ends, partition) - own.promotedAt
+                    && new TopicSettings(of(settings, partition.topic()), Map.of()).asksForCompaction()) {
+                place = "comparing the keys of " + partition;
+                new LeftoverKeys(
+                                source.records(partition),
+                                here.records(partition),
+                                RecordHash.MAX_KEPT,
+                                offset -> differences.add(partition + "@" + offset
+                                        + ": the source keeps this value, but its key is gone here; delete the key there"))
+                        .find();
+            }
+        }
+    }
+
+    /** An offset is set only once. So a repeated command does not rewind a group that has read on at the source. */
+    private static Map<Partition, Position> unset(String group, State state, CopyBackFile file) {
+        Map<Partition, Position> unset = new HashMap<>(state.groups().getOrDefault(group, Map.of()));
+        unset.entrySet()
+                .removeIf(each -> file.isSet(group, each.getKey(), each.getValue().offset()));
+        return unset;
+    }
+
+    private void setGroups(State state, CopyBackFile file) throws IOException {
+        for (String group : state.groups().keySet()) {
+            place = "setting group " + group;
+            Map<Partition, Position> unset = unset(group, state, file);
+            Map<Partition, Position> translated = new HashMap<>(unset);
+            translated.replaceAll((partition, position) -> new Position(
+                    Math.min(
+                            of(offsets, partition).atSource(position.offset()),
+                            of(returns, partition).sourceEnd()),
+                    position.text()));
+            if (!translated.isEmpty()) {
+                writer.commit(group, translated);
+            }
+            for (Map.Entry<Partition, Position> set : unset.entrySet()) {
+                file.noteSet(group, set.getKey(), set.getValue().offset());
+            }
+            groups++;
+        }
+    }
+
+    private void liftFence(Set<String> topics) throws IOException {
+        Set<String> fenced;
+        try {
+            fenced = new TreeSet<>(writer.fenced());
+        } catch (DeniedException e) {
+            // A login that may not see ACLs cannot have made a fence. One of another login denies its batches.
+            return;
+        }
+        fenced.retainAll(topics);
+        writer.liftFence(fenced);
+        lifted.addAll(fenced);
+    }
+
+    private long equalUntil(Partition partition) {
+        return Math.min(
+                of(offsets, partition).equalUntil(), of(returns, partition).sourceEnd());
+    }
+
+    private List<Partition> shifted() {
+        return offsets.keySet().stream()
+                .filter(partition -> equalUntil(partition) != of(ends, partition)
+                        || of(returns, partition).sourceEnd() != of(ends, partition))
+                .toList();
+    }
+
+    int exitCode() {
+        return differences.count() > 0 ? ExitCode.UNHEALTHY : ExitCode.OK;
+    }
+
+    List<String> lines() {
+        List<String> lines = new ArrayList<>(differences.lines());
+        trimmed.forEach((partition, start) ->
+                lines.add("note: " + partition + ": records below offset " + start + " were deleted here before their copy"));
+        List<Partition> shifted = shifted();
+        shifted.forEach(partition -> lines.add(partition + ": offsets are equal up to " + equalUntil(partition)
+                + "; it ends at " + of(ends, partition) + " here, and at "
+                + of(returns, partition).sourceEnd() + " at the source"));
+        if (!lifted.isEmpty()) {
+            lines.add("lifted the fence of " + Confirmation.count(lifted.size(), "topic"));
+        }
+        lines.add("the source has the " + Confirmation.count(records, "record") + " since the promotion, and the offsets of "
+                + Confirmation.count(groups, "group") + "; "
+                + (shifted.isEmpty()
+                        ? "all offsets are equal"
+                        : "a higher offset that an application keeps by itself is wrong there"));
+        return lines;
+    }
+
+    Map<String, Object> json() {
+        List<Map<String, Object>> partitions = offsets.keySet().stream()
+                .map(partition -> Json.object(
+                        "topic",
+                        partition.topic(),
+                        "partition",
+                        partition.number(),
+                        "deletedBeforeCopy",
+                        trimmed.containsKey(partition),
+                        "equalUntil",
+                        equalUntil(partition),
+                        "nextOffset",
+                        of(ends, partition),
+                        "sourceNextOffset",
+                        of(returns, partition).sourceEnd()))
+                .toList();
+        return Json.object(
+                "records",
+                records,
+                "groups",
+                groups,
+                "partitions",
+                partitions,
+                "lifted",
+                List.copyOf(lifted),
+                "differences",
+                differences.json());
+    }
+
+    private static <K, V> V of(Map<K, V> map, K key) {
+        return Objects.requireNonNull(map.get(key));
+    }
+}
