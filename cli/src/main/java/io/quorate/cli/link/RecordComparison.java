@@ -30,6 +30,9 @@ import java.util.function.Predicate;
  *   <li>A tombstone that remains is a difference only if the other side still has an older value of its key.
  * </ol>
  *
+ * <p>A tombstone that one side lacks may expire on the other after its value was compared. Then it looks like any hole. So a
+ * compacted partition without a difference is read again up to its last hole, which finds that value on one side only.
+ *
  * <p>After a promotion, applications may delete a key here, and its tombstone expires. So a value that only the source has
  * stays undecided, unless the copy still has all that was written since.
  *
@@ -63,6 +66,12 @@ final class RecordComparison {
     /** Both sides have been read up to this offset. */
     private long position;
 
+    /** After the last offset at which neither side had a record. */
+    private long holesUntil;
+
+    private boolean isSecondRead;
+    private boolean hasDifference;
+    private boolean hasUndecided;
     private OptionalLong promotedAt = OptionalLong.empty();
 
     RecordComparison(
@@ -94,6 +103,18 @@ final class RecordComparison {
                     .ifPresent(offset -> listener.onDifference(
                             offset, "the source has records from here on, and the copy begins at offset " + copyStart));
         }
+        compareUpTo(until);
+        if (compacted && !hasDifference) {
+            isSecondRead = true;
+            compareUpTo(holesUntil);
+        }
+        if (sourceEnd > copyEnd) {
+            compareRest(copyEnd, sourceEnd, promoted);
+        }
+        return sourceEnd;
+    }
+
+    private void compareUpTo(long until) throws IOException {
         position = commonStart();
         while (position < until) {
             long from = position;
@@ -104,21 +125,17 @@ final class RecordComparison {
                 if (start <= from) {
                     throw e;
                 }
-                if (start > position) {
+                if (start > position && !isSecondRead) {
                     listener.onNote("retention removed the offsets " + position + " to " + (Math.min(start, until) - 1)
                             + " before they were compared");
-                    position = start;
                 }
+                position = Math.max(position, start);
             }
             if (suspects.size() >= maxSuspects) {
                 settle();
             }
         }
         settle();
-        if (sourceEnd > copyEnd) {
-            compareRest(copyEnd, sourceEnd, promoted);
-        }
-        return sourceEnd;
     }
 
     private void compareRest(long copyEnd, long sourceEnd, boolean promoted) throws IOException {
@@ -158,39 +175,55 @@ final class RecordComparison {
                     onOneSide(copied, /* atSource= */ false);
                     copied = copies.next();
                 } else {
-                    position = until;
+                    passHole(until);
                     return;
                 }
             }
         }
     }
 
+    private void passHole(long until) {
+        if (position < until) {
+            holesUntil = until;
+            position = until;
+        }
+    }
+
+    private void onDifference(long offset, String what) {
+        hasDifference = true;
+        listener.onDifference(offset, what);
+    }
+
     private void onBothSides(Entry original, Entry copied) {
         long offset = original.offset();
-        position = offset + 1;
-        listener.onCompared(offset);
+        passHole(offset);
+        position++;
+        if (!isSecondRead) {
+            listener.onCompared(offset);
+        }
         clear(original);
         if (original.timestampMillis() != copied.timestampMillis()) {
-            listener.onDifference(
+            onDifference(
                     offset,
                     "the timestamp is " + original.timestampMillis() + " at the source, and " + copied.timestampMillis()
                             + " in the copy");
         } else if (!Objects.equals(original.key(), copied.key())) {
-            listener.onDifference(offset, "the keys differ");
+            onDifference(offset, "the keys differ");
         } else if (!Objects.equals(original.value(), copied.value())) {
-            listener.onDifference(offset, "the values differ");
+            onDifference(offset, "the values differ");
         } else if (!original.headers().equals(copied.headers())) {
-            listener.onDifference(offset, "the headers differ");
+            onDifference(offset, "the headers differ");
         }
     }
 
     private void onOneSide(Entry record, boolean atSource) {
-        position = record.offset() + 1;
+        passHole(record.offset());
+        position++;
         ByteBuffer key = record.key();
         if (compacted && key != null) {
             suspects.put(RecordHash.of(key), new Suspect(record.offset(), atSource, record.value() == null));
         } else {
-            listener.onDifference(record.offset(), "only " + nameOf(atSource) + " has this record");
+            onDifference(record.offset(), "only " + nameOf(atSource) + " has this record");
         }
     }
 
@@ -227,12 +260,13 @@ final class RecordComparison {
         long start = commonStart();
         boolean mayBeDeleted = !onSource.isEmpty() && hasHolesSincePromotion();
         onSource.tailMap(start).forEach((suspect, value) -> {
-            if (mayBeDeleted && suspect.equals(value)) {
+            if (!mayBeDeleted || !suspect.equals(value)) {
+                report(suspect, value, /* atSource= */ true);
+            } else if (!isSecondRead || !hasUndecided) {
+                hasUndecided |= !isSecondRead;
                 listener.onUndecided(
                         suspect,
                         "only the source has this record; its key may have been deleted here since the promotion");
-            } else {
-                report(suspect, value, /* atSource= */ true);
             }
         });
         onCopy.tailMap(start).forEach((suspect, value) -> report(suspect, value, /* atSource= */ false));
@@ -277,7 +311,7 @@ final class RecordComparison {
     }
 
     private void report(long suspect, long value, boolean atSource) {
-        listener.onDifference(
+        onDifference(
                 suspect,
                 suspect == value
                         ? "only " + nameOf(atSource) + " has this record, and no later one replaces it"

@@ -293,6 +293,7 @@ final class Verification {
                 || here.filter(described -> !described.members().isEmpty()).isPresent();
         Map<GroupOffset, Mismatch> found = new LinkedHashMap<>();
         SortedSet<String> excuses = new TreeSet<>();
+        List<Partition> undecided = new ArrayList<>();
         originals.forEach((partition, original) -> {
             Subject subject = Objects.requireNonNull(subjects.get(partition.topic()));
             long copied = copies.getOrDefault(partition, -1L);
@@ -303,17 +304,28 @@ final class Verification {
                 excuses.add("it has members");
             } else if (!subject.settled) {
                 excuses.add("the copy of a topic is not at its end");
-            } else if (subject.promoted && copied > original) {
-                excuses.add("it has read on here since the promotion");
-            } else {
+            } else if (!subject.promoted || copied < original || copied > endOf(partition)) {
                 found.put(new GroupOffset(group, partition), new Mismatch(original, copied));
+            } else if (partition.number() >= subject.ends.size() || copied > subject.ends.get(partition.number())) {
+                excuses.add("it has read records that were written here");
+            } else {
+                // The link could have stored this offset as well.
+                undecided.add(partition);
             }
         });
         if (isFirstLook) {
             findings.groups++;
+            if (!undecided.isEmpty()) {
+                findings.notCompared.add("group " + group + " in " + undecided.get(0)
+                        + ": its offset is higher here; it has read on since the promotion, or it skips records");
+            }
             excuses.forEach(excuse -> findings.notes.add("the offsets of group " + group + " differ, but " + excuse));
         }
         return found;
+    }
+
+    private long endOf(Partition partition) {
+        return client.admin().tail(partition.topic(), partition.number()).highWatermark();
     }
 
     private Optional<GroupDescription> describe(String group) {

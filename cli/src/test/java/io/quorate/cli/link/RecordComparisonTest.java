@@ -76,6 +76,21 @@ class RecordComparisonTest {
     }
 
     @Test
+    @DisplayName("finds a missed tombstone that expires at the source during any read")
+    void expiringTombstone() throws IOException {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Trial trial = new Trial(seed, Fault.MISSED_TOMBSTONE);
+            trial.readsUntilExpiry = trial.random.nextInt(100);
+            long tombstone = trial.expected.iterator().next();
+
+            Set<Long> found = trial.compare().keySet();
+
+            assertFalse(found.isEmpty(), "seed " + seed);
+            assertTrue(Set.of(tombstone - 1, tombstone).containsAll(found), "seed " + seed + ": " + found);
+        }
+    }
+
+    @Test
     @DisplayName("fails if any read fails, also by an offset that retention does not explain")
     void failedRead() throws IOException {
         int failed = 0;
@@ -115,6 +130,7 @@ class RecordComparisonTest {
         long until;
         long trimLimit = Long.MAX_VALUE;
         int readsLeft = Integer.MAX_VALUE;
+        int readsUntilExpiry = Integer.MAX_VALUE;
         int movesLeft = 60;
         boolean hasFailed;
         boolean sourceIsStill;
@@ -329,6 +345,9 @@ class RecordComparisonTest {
                     @Override
                     public @Nullable Entry next() throws IOException {
                         move();
+                        if (readsUntilExpiry-- == 0) {
+                            source.records.values().removeIf(record -> PLANTED.equals(record.key()));
+                        }
                         if (readsLeft-- <= 0) {
                             hasFailed = true;
                             throw random.nextBoolean()

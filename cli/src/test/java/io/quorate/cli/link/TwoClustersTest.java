@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.link;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,6 +29,7 @@ import io.quorate.client.security.SecurityAdmin;
 import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.node.links.proof.PartitionRecords;
 import io.quorate.node.links.proof.SourceReader;
+import io.quorate.node.links.proof.SourceWriter;
 import io.quorate.node.server.QuorateServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -73,10 +75,11 @@ class TwoClustersTest {
     }
 
     private static SourceReader open(Duration timeout) throws IOException {
-        return ServiceLoader.load(SourceReader.Opener.class)
-                .findFirst()
-                .orElseThrow()
-                .open(file, timeout);
+        return opener().open(file, timeout);
+    }
+
+    private static SourceReader.Opener opener() {
+        return ServiceLoader.load(SourceReader.Opener.class).findFirst().orElseThrow();
     }
 
     private static QuorateClient connect(QuorateServer server) {
@@ -203,7 +206,13 @@ class TwoClustersTest {
         append(here, "moving", record("new"));
         commit(here, "mover", "moving", 2);
         assertEquals(
-                List.of("note: the offsets of group mover differ, but it has read on here since the promotion", equal),
+                List.of(
+                        "not compared: group mover in moving/0: its offset is higher here; it has read on since the promotion, or it skips records",
+                        equal.replace("equal", "incomplete")),
+                verify("moving", LinkInfo.State.PROMOTED, 2, () -> {}));
+        commit(here, "mover", "moving", 3);
+        assertEquals(
+                List.of("note: the offsets of group mover differ, but it has read records that were written here", equal),
                 verify("moving", LinkInfo.State.PROMOTED, 2, () -> {}));
 
         append(old, "moving", record("new"), record("late"));
@@ -217,6 +226,41 @@ class TwoClustersTest {
                         "note: the offsets of group mover differ, but the copy of a topic is not at its end",
                         equal.replace("2 records", "3 records")),
                 verify("moving"));
+    }
+
+    @Test
+    @DisplayName("copy-back sees open transactions here, and writes nulls and headers as they are")
+    void copyBack(@TempDir Path directory) throws IOException {
+        onBoth("back", TopicOptions.NONE, record("old"));
+        var partition = new SourceReader.Partition("back", 0);
+        var promoted = new PromotedTopics(here, Set.of("back"), PATIENCE);
+        append(
+                here,
+                "back",
+                record(""),
+                new LogRecord(
+                        Optional.empty(),
+                        null,
+                        List.of(LogRecord.Header.withoutValue("a"), new LogRecord.Header("b", bytes(""))),
+                        7));
+        try (TransactionalProducer producer = here.transactionalProducer("back")) {
+            producer.transact(transaction -> {
+                transaction.send("back", record("committed")).join();
+                assertEquals(
+                        List.of("back/0 has an open transaction here; let it end, or abort it"),
+                        assertDoesNotThrow(promoted::state).activity());
+            });
+        }
+        commit(here, "back", "back", 3);
+
+        try (SourceWriter writer = opener().openWriter(file, PATIENCE)) {
+            var request = new CopyBack.Request(Map.of(partition, 1L), directory.resolve("progress"), List.of(), false, 9);
+            assertTrue(new CopyBack(promoted, source, writer, request, () -> {}).run());
+        }
+
+        assertEquals(
+                List.of("equal: compared 4 records in 1 partition of 1 topic, and the offsets of 1 group"),
+                verify("back"));
     }
 
     @Test
