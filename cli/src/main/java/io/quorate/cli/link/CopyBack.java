@@ -51,7 +51,8 @@ final class CopyBack {
      * @param groups their offsets in these partitions
      * @param activity a sentence for each open transaction, and for each group with members
      */
-    record State(Map<Partition, Long> ends, SortedMap<String, Map<Partition, Position>> groups, List<String> activity) {}
+    record State(
+            Map<Partition, Long> ends, SortedMap<String, Map<Partition, Position>> groups, List<String> activity) {}
 
     /**
      * @param promotedAt by partition. One that was added later is missing
@@ -259,8 +260,9 @@ final class CopyBack {
                                 source.records(partition),
                                 here.records(partition),
                                 RecordHash.MAX_KEPT,
-                                offset -> differences.add(partition + "@" + offset
-                                        + ": the source keeps this value, but its key is gone here; delete the key there"))
+                                offset -> differences.add(
+                                        partition + "@" + offset
+                                                + ": the source keeps this value, but its key is gone here; delete the key there"))
                         .find();
             }
         }
@@ -270,7 +272,8 @@ final class CopyBack {
     private static Map<Partition, Position> unset(String group, State state, CopyBackFile file) {
         Map<Partition, Position> unset = new HashMap<>(state.groups().getOrDefault(group, Map.of()));
         unset.entrySet()
-                .removeIf(each -> file.isSet(group, each.getKey(), each.getValue().offset()));
+                .removeIf(
+                        each -> file.isSet(group, each.getKey(), each.getValue().offset()));
         return unset;
     }
 
@@ -325,8 +328,8 @@ final class CopyBack {
 
     List<String> lines() {
         List<String> lines = new ArrayList<>(differences.lines());
-        trimmed.forEach((partition, start) ->
-                lines.add("note: " + partition + ": records below offset " + start + " were deleted here before their copy"));
+        trimmed.forEach((partition, start) -> lines.add(
+                "note: " + partition + ": records below offset " + start + " were deleted here before their copy"));
         List<Partition> shifted = shifted();
         shifted.forEach(partition -> lines.add(partition + ": offsets are equal up to " + equalUntil(partition)
                 + "; it ends at " + of(ends, partition) + " here, and at "
@@ -334,7 +337,8 @@ final class CopyBack {
         if (!lifted.isEmpty()) {
             lines.add("lifted the fence of " + Confirmation.count(lifted.size(), "topic"));
         }
-        lines.add("the source has the " + Confirmation.count(records, "record") + " since the promotion, and the offsets of "
+        lines.add("the source has the " + Confirmation.count(records, "record")
+                + " since the promotion, and the offsets of "
                 + Confirmation.count(groups, "group") + "; "
                 + (shifted.isEmpty()
                         ? "all offsets are equal"

@@ -109,7 +109,9 @@ final class CopyBackVerb extends SourceVerb {
         try {
             isDone = withProgress(copy::progress, copy::run);
         } catch (SourceWriter.DeniedException e) {
-            throw denied(e, "Write on the topics, Read on them and their groups, and Alter on the cluster to lift a fence")
+            throw denied(
+                            e,
+                            "Write on the topics, Read on them and their groups, and Alter on the cluster to lift a fence")
                     .withAdvice(AGAIN);
         } catch (IOException e) {
             throw new CliException(ExitCode.FAILED, "NOT_COPIED", CliException.describe(e), AGAIN, e);

@@ -90,8 +90,9 @@ final class PartitionReturn {
             }
         }
         if (sourceEnd < offsets.nextAtSource() && offsets.stored() > 0) {
-            return Optional.of("the source ends at offset " + sourceEnd + ", so it has lost records that were copied back"
-                    + "; --accept-differences with a new file in --progress copies all again, and repeats the others");
+            return Optional.of(
+                    "the source ends at offset " + sourceEnd + ", so it has lost records that were copied back"
+                            + "; --accept-differences with a new file in --progress copies all again, and repeats the others");
         }
         return sourceEnd == offsets.nextAtSource() || acceptsDifferences
                 ? Optional.empty()
@@ -194,7 +195,8 @@ final class PartitionReturn {
 
     private static long bytesOf(Entry record) {
         return partsOf(record)
-                .mapToLong(part -> OVERHEAD_BYTES / 2 + part.map(ByteBuffer::remaining).orElse(0))
+                .mapToLong(part ->
+                        OVERHEAD_BYTES / 2 + part.map(ByteBuffer::remaining).orElse(0))
                 .sum();
     }
 

@@ -325,8 +325,7 @@ final class RecordComparison {
     }
 
     /** Shows the kept records of a range to a visitor, as long as that returns true. */
-    static void scan(PartitionRecords side, long from, long until, Predicate<Entry> visitor)
-            throws IOException {
+    static void scan(PartitionRecords side, long from, long until, Predicate<Entry> visitor) throws IOException {
         long next = from < until ? Math.max(from, side.start()) : until;
         while (next < until) {
             long opened = next;

@@ -23,7 +23,9 @@ final class ReturnedOffsets {
      */
     record Batch(long sourceEnd, long sum, List<Range> ranges) {
         long count() {
-            return ranges.stream().mapToLong(range -> range.until() - range.from()).sum();
+            return ranges.stream()
+                    .mapToLong(range -> range.until() - range.from())
+                    .sum();
         }
     }
 

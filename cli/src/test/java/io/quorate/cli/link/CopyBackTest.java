@@ -92,7 +92,9 @@ class CopyBackTest {
             CopyBack copy = move.throughKills(false);
             if (move.kafka.appendsBeforeForeignRecord < 0) {
                 assertSays("somebody else has written", copy.obstacles.lines());
-                assertSays("somebody else has written", move.throughKills(false).obstacles.lines());
+                assertSays(
+                        "somebody else has written",
+                        move.throughKills(false).obstacles.lines());
                 assertEquals(Map.of(), move.kafka.offsets, where);
                 copy = move.throughKills(true);
             }
@@ -136,12 +138,14 @@ class CopyBackTest {
         move.commit(GROUP, FIRST, 6);
         move.kafka.onAppend = () -> move.append(PARTITIONS.get(1), "key", "late");
 
-        assertSays("orders/1 still gets records here", move.finish(false).obstacles.lines());
+        assertSays(
+                "orders/1 still gets records here", move.finish(false).obstacles.lines());
         assertEquals(Map.of(), move.kafka.offsets);
     }
 
     @Test
-    @DisplayName("neither rewinds a group that has read on at the source, nor overlooks that the source has lost records")
+    @DisplayName(
+            "neither rewinds a group that has read on at the source, nor overlooks that the source has lost records")
     void repeated() throws IOException {
         Move move = new Move(0);
         move.append(FIRST, "key", "new");
@@ -150,7 +154,8 @@ class CopyBackTest {
         move.kafka.commit(GROUP, Map.of(FIRST, new Position(6, "")));
 
         assertEquals(
-                List.of("the source has the 1 record since the promotion, and the offsets of 1 group; all offsets are equal"),
+                List.of(
+                        "the source has the 1 record since the promotion, and the offsets of 1 group; all offsets are equal"),
                 move.finish(false).lines());
         assertEquals(Map.of(GROUP, Map.of(FIRST, new Position(6, ""))), move.kafka.offsets);
 
@@ -166,7 +171,9 @@ class CopyBackTest {
         move.append(FIRST, "key", "new");
         Stream.of(2, 4, 5, 6).forEach(offset -> move.commit("at" + offset, FIRST, offset));
 
-        assertSays("orders/0: offsets are equal up to 3; it ends at 6 here, and at 4", move.finish(true).lines());
+        assertSays(
+                "orders/0: offsets are equal up to 3; it ends at 6 here, and at 4",
+                move.finish(true).lines());
         assertEquals(
                 List.of(2L, 3L, 3L, 4L),
                 Stream.of(2, 4, 5, 6)

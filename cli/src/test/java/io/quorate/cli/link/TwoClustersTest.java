@@ -212,7 +212,9 @@ class TwoClustersTest {
                 verify("moving", LinkInfo.State.PROMOTED, 2, () -> {}));
         commit(here, "mover", "moving", 3);
         assertEquals(
-                List.of("note: the offsets of group mover differ, but it has read records that were written here", equal),
+                List.of(
+                        "note: the offsets of group mover differ, but it has read records that were written here",
+                        equal),
                 verify("moving", LinkInfo.State.PROMOTED, 2, () -> {}));
 
         append(old, "moving", record("new"), record("late"));
@@ -254,7 +256,8 @@ class TwoClustersTest {
         commit(here, "back", "back", 3);
 
         try (SourceWriter writer = opener().openWriter(file, PATIENCE)) {
-            var request = new CopyBack.Request(Map.of(partition, 1L), directory.resolve("progress"), List.of(), false, 9);
+            var request =
+                    new CopyBack.Request(Map.of(partition, 1L), directory.resolve("progress"), List.of(), false, 9);
             assertTrue(new CopyBack(promoted, source, writer, request, () -> {}).run());
         }
 

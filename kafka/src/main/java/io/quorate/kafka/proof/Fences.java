@@ -45,7 +45,9 @@ final class Fences {
 
     SortedSet<String> topics() {
         SortedSet<String> topics = new TreeSet<>();
-        acls.stream().filter(this::isPartOfFence).forEach(acl -> topics.add(acl.pattern().name()));
+        acls.stream()
+                .filter(this::isPartOfFence)
+                .forEach(acl -> topics.add(acl.pattern().name()));
         return topics;
     }
 
@@ -66,8 +68,8 @@ final class Fences {
             ResourcePatternFilter covering = new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.MATCH);
             if (acls.stream().noneMatch(acl -> covering.matches(acl.pattern()))) {
                 // allow.everyone.if.no.acl.found ends with the first ACL of a topic.
-                throw new IllegalStateException(
-                        "topic " + topic + " has no ACL at the source, so a first one could also stop its readers and the link");
+                throw new IllegalStateException("topic " + topic
+                        + " has no ACL at the source, so a first one could also stop its readers and the link");
             }
         }
         return open;

@@ -35,6 +35,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -303,7 +304,8 @@ final class KafkaSourceWriter implements SourceWriter {
     }
 
     private static IOException failure(Throwable error) {
-        String message = "the source cannot be changed: " + KafkaSourceReader.describe(error);
+        String message = "the source cannot be changed: " + KafkaSourceReader.describe(error)
+                + (error instanceof RecordTooLargeException ? "; raise the topic's max.message.bytes there" : "");
         return error instanceof AuthorizationException
                 ? new DeniedException(message, error)
                 : new IOException(message, error);
