@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
@@ -19,6 +19,7 @@ import org.apache.flink.connector.kafka.sink.KafkaRecordSerializationSchema;
 import org.apache.flink.connector.kafka.sink.KafkaSink;
 import org.apache.flink.connector.kafka.sink.TransactionNamingStrategy;
 import org.apache.flink.connector.kafka.source.KafkaSource;
+import org.apache.flink.core.execution.SavepointFormatType;
 import org.apache.flink.runtime.jobgraph.JobGraph;
 import org.apache.flink.runtime.jobgraph.SavepointRestoreSettings;
 import org.apache.flink.runtime.minicluster.MiniCluster;
@@ -31,11 +32,17 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
  * Copies the topic "flink-in" to "flink-out" exactly once, in a Flink cluster within this JVM. It goes on at its last
- * checkpoint. The arguments are the cluster, a file with settings of the producer, and the directory for checkpoints.
+ * checkpoint. The arguments are the cluster, a file with settings of the producer, the directory for checkpoints, and
+ * optionally a savepoint to begin with.
+ *
+ * <p>A line of input ends the checkpoints. At the end of its input the job stops with a savepoint, and prints its path.
  */
 public final class CopyingJob {
     /** Has a permit for each record since the last checkpoint. */
     private static final Semaphore COPIED = new Semaphore(0);
+
+    /** A checkpoint needs its one permit. */
+    private static final Semaphore TURN = new Semaphore(1, true);
 
     public static final class Counter implements MapFunction<String, String>, CheckpointedFunction {
         @Override
@@ -67,24 +74,42 @@ public final class CopyingJob {
                 "pekko.ask.timeout", "10 min",
                 "heartbeat.timeout", "10 min"));
         JobGraph job = job(config, arguments[0], Path.of(arguments[1]));
-        lastCheckpoint(checkpoints).ifPresent(last -> job.setSavepointRestoreSettings(
-                SavepointRestoreSettings.forPath(last.toUri().toString())));
+        Optional<String> start = arguments.length > 3
+                ? Optional.of(arguments[3])
+                : lastCheckpoint(checkpoints).map(last -> last.toUri().toString());
+        start.ifPresent(path -> job.setSavepointRestoreSettings(SavepointRestoreSettings.forPath(path)));
         MiniCluster flink = new MiniCluster(new MiniClusterConfiguration.Builder()
                 .setConfiguration(config)
                 .setNumSlotsPerTaskManager(1)
                 .build());
         flink.start();
         flink.submitJob(job).get();
+        new Thread(() -> makeCheckpoints(flink, job)).start();
 
-        // A checkpoint comes only after records. So the last one has transactions, which a restored job commits again.
+        boolean hasLine = System.in.read() >= 0;
+        TURN.acquire();
+        if (hasLine) {
+            System.out.println("no more checkpoints");
+            System.in.readAllBytes();
+        }
+        String savepoints = checkpoints.resolveSibling("savepoints").toUri().toString();
+        System.out.println(flink.stopWithSavepoint(job.getJobID(), savepoints, false, SavepointFormatType.CANONICAL)
+                .get());
+        System.exit(0);
+    }
+
+    /** A checkpoint comes only after records. So the last one has transactions, which a restored job commits again. */
+    private static void makeCheckpoints(MiniCluster flink, JobGraph job) {
         while (true) {
-            COPIED.acquire();
+            COPIED.acquireUninterruptibly();
+            TURN.acquireUninterruptibly();
             try {
-                flink.triggerCheckpoint(job.getJobID()).get();
-            } catch (ExecutionException failure) {
+                flink.triggerCheckpoint(job.getJobID()).join();
+            } catch (CompletionException failure) {
                 System.err.println("no checkpoint: " + failure);
                 COPIED.release();
             }
+            TURN.release();
         }
     }
 

@@ -12,6 +12,7 @@ import org.apache.kafka.streams.kstream.Materialized;
 /**
  * Copies the topic "streams-in" to "streams-out" exactly once, and puts the count of the key's records before each value.
  * The arguments are the cluster, a file with settings of the producer, and the directory for the state.
+ * It stops at the end of its input.
  */
 public final class CountByKey {
     public static void main(String[] arguments) throws IOException {
@@ -39,6 +40,9 @@ public final class CountByKey {
                         Materialized.as("counts"))
                 .toStream()
                 .to("streams-out");
-        new KafkaStreams(builder.build(), config).start();
+        try (KafkaStreams streams = new KafkaStreams(builder.build(), config)) {
+            streams.start();
+            System.in.readAllBytes();
+        }
     }
 }

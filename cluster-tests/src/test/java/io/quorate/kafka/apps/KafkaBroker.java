@@ -16,8 +16,24 @@ import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /** A real Kafka of one process, which is broker and controller. */
 public final class KafkaBroker implements AutoCloseable {
+    /** The current release, and the older ones from which a link must copy. */
+    public enum Release {
+        V4_4("kafka-broker"),
+        V3_9("kafka-broker-3.9"),
+        /** It has transactions only with ZooKeeper. */
+        V2_8("kafka-broker-2.8");
+
+        private final String program;
+
+        Release(String program) {
+            this.program = program;
+        }
+    }
+
     private final List<Integer> ports = LiveCluster.freePorts(3);
-    private final Driver process;
+    private final Release release;
+    private final String config;
+    private Driver process;
 
     /**
      * Starts the process, and does not wait for it.
@@ -25,15 +41,27 @@ public final class KafkaBroker implements AutoCloseable {
      * @param settings further lines of its properties
      */
     public KafkaBroker(Path directory, String... settings) throws IOException {
-        String config = Files.writeString(directory.resolve("broker.properties"), """
+        this(Release.V4_4, directory, settings);
+    }
+
+    KafkaBroker(Release release, Path directory, String... settings) throws IOException {
+        this.release = release;
+        String roles = release == Release.V2_8 ? """
+                broker.id=1
+                listeners=PLAINTEXT://%1$s,SASL_PLAINTEXT://%4$s
+                zookeeper.connect=%2$s
+                zookeeper.connection.timeout.ms=120000
+                """ : """
                 node.id=1
                 process.roles=broker,controller
                 listeners=PLAINTEXT://%1$s,CONTROLLER://%2$s,SASL_PLAINTEXT://%4$s
-                sasl.enabled.mechanisms=SCRAM-SHA-256
-                listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=%6$s required;
                 controller.listener.names=CONTROLLER
                 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT
                 controller.quorum.voters=1@%2$s
+                """;
+        String template = roles + """
+                sasl.enabled.mechanisms=SCRAM-SHA-256
+                listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=%6$s required;
                 log.dirs=%3$s
                 log.cleaner.dedupe.buffer.size=2097152
                 group.initial.rebalance.delay.ms=0
@@ -43,7 +71,10 @@ public final class KafkaBroker implements AutoCloseable {
                 transaction.state.log.replication.factor=1
                 transaction.state.log.min.isr=1
                 %5$s
-                """.formatted(
+                """;
+        config = Files.writeString(
+                        directory.resolve("broker.properties"),
+                        template.formatted(
                                 address(),
                                 "127.0.0.1:" + ports.get(1),
                                 directory.resolve("broker"),
@@ -51,9 +82,33 @@ public final class KafkaBroker implements AutoCloseable {
                                 String.join("\n", settings),
                                 ScramLoginModule.class.getName()))
                 .toString();
-        List<String> command = new ArrayList<>(Programs.java("kafka-broker", FormatAndRun.class.getName()));
-        command.add(config);
-        process = Driver.inProcess(command);
+        if (release == Release.V2_8) {
+            Path zooKeeper = Files.writeString(directory.resolve("zookeeper.properties"), """
+                    clientPortAddress=127.0.0.1
+                    clientPort=%d
+                    dataDir=%s
+                    admin.enableServer=false
+                    forceSync=no
+                    """.formatted(
+                            ports.get(1), directory.resolve("zookeeper")));
+            process = start(RunWithZooKeeper.class.getName(), config, zooKeeper.toString());
+        } else {
+            process = start(FormatAndRun.class.getName(), config);
+        }
+    }
+
+    private Driver start(String mainClass, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(Programs.java(release.program, mainClass));
+        command.addAll(List.of(arguments));
+        return Driver.inProcess(command);
+    }
+
+    /** Sends SIGKILL, and starts the process again. It needs a release without ZooKeeper. */
+    void killAndRestart() throws IOException {
+        process.kill();
+        process.close();
+        process = start("kafka.Kafka", config);
+        awaitListening();
     }
 
     public String address() {
@@ -82,6 +137,24 @@ public final class KafkaBroker implements AutoCloseable {
                 throw new IllegalStateException("the storage tool has ended with " + status);
             }
             Class.forName("kafka.Kafka").getMethod("main", String[].class).invoke(null, (Object) arguments);
+        }
+    }
+
+    /** The arguments are the files of properties of the broker and of ZooKeeper. */
+    public static final class RunWithZooKeeper {
+        private RunWithZooKeeper() {}
+
+        public static void main(String[] arguments) {
+            new Thread(() -> run("org.apache.zookeeper.server.ZooKeeperServerMain", arguments[1])).start();
+            run("kafka.Kafka", arguments[0]);
+        }
+
+        private static void run(String mainClass, String file) {
+            try {
+                Class.forName(mainClass).getMethod("main", String[].class).invoke(null, (Object) new String[] {file});
+            } catch (ReflectiveOperationException failure) {
+                throw new LinkageError(mainClass, failure);
+            }
         }
     }
 

@@ -2,41 +2,56 @@
 package io.quorate.kafka.apps;
 
 import static io.quorate.kafka.clients.NumberedTopic.valueOf;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.kafka.apps.JavaClients.Content;
+import io.quorate.kafka.apps.JavaClients.Stored;
+import io.quorate.kafka.apps.KafkaBroker.Release;
 import io.quorate.kafka.clients.Count;
 import io.quorate.kafka.clients.Driver;
 import io.quorate.kafka.clients.Seen;
 import io.quorate.live.Await;
+import io.quorate.node.links.proof.PartitionRecords.Entry;
+import io.quorate.node.links.proof.SourceReader;
+import io.quorate.node.links.proof.SourceWriter;
+import io.quorate.node.links.proof.SourceWriter.DeniedException;
+import io.quorate.node.links.proof.SourceWriter.RetriableException;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("kafka-apps")
 @DisplayName("The guide for links")
@@ -53,35 +68,34 @@ class LinkedMoveTest {
     private static final int STEP = 30;
     private static final Duration POLL = Duration.ofMillis(50);
 
-    private record Stored(
-            String topic,
-            int partition,
-            long offset,
-            long timestamp,
-            String key,
-            @Nullable String value) {}
-
-    /** All that a consumer finds in a cluster. */
-    private record Content(Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends, List<Stored> records) {}
-
     private final List<Seen> billed = new ArrayList<>();
     private int sent;
 
-    @Test
-    @DisplayName("moves topics with equal offsets through a killed leader, and a group loses and repeats no record")
-    void moves(@TempDir Path directory) throws Exception {
-        try (SourceKafka source =
-                        new SourceKafka(directory, Set.of(SourceKafka.Option.SCRAM), "log.cleaner.backoff.ms=100");
+    @ParameterizedTest
+    @EnumSource
+    @Timeout(600)
+    @DisplayName(
+            "moves topics with equal offsets through killed leaders, and back, and a group loses and repeats no record")
+    void moves(Release release, @TempDir Path directory) throws Exception {
+        try (SourceKafka source = new SourceKafka(
+                        release, directory, Set.of(SourceKafka.Option.ACLS), "log.cleaner.backoff.ms=100");
                 TestCluster cluster = TestCluster.start(
-                        TestClusterConfig.ofNodes(3).withSetting("links.sources_dir", directory.toString()))) {
-            source.writeFile(directory, "old");
+                        TestClusterConfig.ofNodes(3).withSetting("links.sources_dir", directory.toString()));
+                SourceWriter writer = ServiceLoader.load(SourceReader.Opener.class)
+                        .findFirst()
+                        .orElseThrow()
+                        .openWriter(source.writeFile(directory, "old"), Await.HANG)) {
+            source.allow(AclOperation.ALL, ResourceType.TOPIC, "*");
+            source.allow(AclOperation.ALL, ResourceType.GROUP, "*");
+            source.allow(AclOperation.ALL, ResourceType.CLUSTER, "kafka-cluster");
             MovingGuide guide = new MovingGuide("links.md", 60, "kafka-apps", directory, source.address(), cluster);
             JavaClients kafka = new JavaClients(source.address());
             JavaClients quorate = new JavaClients(cluster.kafkaAddress());
             createTopics(source.admin(), kafka);
-            copyUnderLoad(guide, kafka, cluster);
+            copyUnderLoad(guide, source, cluster, /* killsKafka= */ release == Release.V4_4);
+            fence(guide, source, writer);
 
-            Content original = content(kafka, ALL);
+            Content original = kafka.content(ALL);
             awaitCopy(source.admin(), quorate, original);
             List<String> verified = guide.run("quorate link copy-access");
             String equal = String.format(
@@ -89,20 +103,108 @@ class LinkedMoveTest {
                     "equal: compared %,d records in 5 partitions of 3 topics, and the offsets of 1 group",
                     original.records().size());
             assertTrue(verified.contains(equal), verified::toString);
+            assertEquals(3, cluster.client().security().listRules().size(), "the fence must stay behind");
             guide.run("quorate link promote");
-            assertEquals(original, content(quorate, ALL));
+            assertEquals(original, quorate.content(ALL));
 
             findsForgottenProducer(guide, kafka);
-            guide.runCommand("quorate link delete old");
-            assertEquals(List.of(), cluster.client().links().list());
-            assertEquals(List.of(), guide.notRun());
-
             produceAt(quorate, original.ends());
             assertTrue(billed.size() < sent - ORDERS.size(), "the group must have copied records left to read");
             readOn(quorate, "none", sent);
+
+            cluster.restore();
+            goBack(guide, quorate, kafka, original.ends());
+            Await.until("the fence is lifted", Await.HANG, () -> writer.fenced().isEmpty());
+            readOn(kafka, "none", sent);
             assertEquals(Count.NONE, Count.of(sent, billed));
             assertEquals(sent, billed.size(), "aborted records must not be copied");
+
+            guide.runCommand("quorate link delete old");
+            assertEquals(List.of(), cluster.client().links().list());
+            assertEquals(List.of(), guide.notRun());
+            storesOneBatchForEachSequence(source.admin(), writer);
         }
+    }
+
+    private static void fence(MovingGuide guide, SourceKafka source, SourceWriter writer) throws IOException {
+        for (boolean lift : List.of(false, true, false)) {
+            guide.runCommand("quorate link fence old --source old.properties" + (lift ? " --lift" : ""));
+            int acls = lift ? 3 : 3 + 2 * 3;
+            Await.until(
+                    "the broker has the login's 3 ACLs, and 2 for each fenced topic",
+                    Await.HANG,
+                    () -> source.admin()
+                                    .describeAcls(AclBindingFilter.ANY)
+                                    .values()
+                                    .get()
+                                    .size()
+                            == acls);
+        }
+        long producer = newProducer(writer);
+        assertThrows(DeniedException.class, () -> append(writer, TOPIC, producer, 0, "fenced"));
+    }
+
+    /** The aborted records take offsets only here. So a group whose offsets are not translated would skip records. */
+    private void goBack(MovingGuide guide, JavaClients quorate, JavaClients kafka, Map<TopicPartition, Long> promotedAt)
+            throws IOException {
+        try (KafkaProducer<String, String> producer = quorate.producer(Map.of("transactional.id", "shop"))) {
+            producer.initTransactions();
+            feed(producer);
+            feed(producer);
+        }
+        readOn(quorate, "none", sent - STEP / 2);
+
+        String command = "quorate link copy-back old --source old.properties";
+        List<String> refused = guide.runCommand(command + " || echo exit $?");
+        assertEquals(2, refused.size(), refused::toString);
+        assertTrue(refused.get(0).startsWith("obstacle: clicks/0: somebody else has written"), refused::toString);
+        assertEquals("exit 5", refused.get(1));
+        assertEquals(promotedAt.get(ORDERS.get(0)), kafka.content(ORDERS).ends().get(ORDERS.get(0)));
+
+        List<String> lines = guide.runCommand(command + " --accept-differences");
+        for (TopicPartition partition : ORDERS) {
+            long equalUntil = Objects.requireNonNull(promotedAt.get(partition)) + 1;
+            String start = TOPIC + "/" + partition.partition() + ": offsets are equal up to " + equalUntil + ";";
+            assertTrue(lines.stream().anyMatch(line -> line.startsWith(start)), lines::toString);
+        }
+        assertEquals(withoutOffsets(quorate.content(ORDERS)), withoutOffsets(kafka.content(ORDERS)));
+    }
+
+    private static List<Stored> withoutOffsets(Content content) {
+        return content.records().stream()
+                .map(each -> new Stored(each.topic(), each.partition(), 0, each.timestamp(), each.key(), each.value()))
+                .toList();
+    }
+
+    /** After an interruption, {@code copy-back} relies on this. */
+    private static void storesOneBatchForEachSequence(Admin admin, SourceWriter writer) throws Exception {
+        String topic = "sequences";
+        admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
+        long producer = newProducer(writer);
+        Await.until("the topic takes a batch", Await.HANG, () -> append(writer, topic, producer, 0, "a", "b") == 0);
+
+        assertEquals(0, append(writer, topic, producer, 0, "same", "length"));
+        assertThrows(RetriableException.class, () -> append(writer, topic, producer, 0, "shorter"));
+        assertEquals(2, append(writer, topic, producer, 2, "c"));
+        assertThrows(RetriableException.class, () -> append(writer, topic, producer, 0, "a", "b", "c"));
+        assertEquals(3, writer.end(new SourceReader.Partition(topic, 0)));
+    }
+
+    private static long newProducer(SourceWriter writer) {
+        AtomicLong id = new AtomicLong();
+        Await.until("Kafka gives out an id", Await.HANG, () -> {
+            id.set(writer.newProducer());
+            return true;
+        });
+        return id.get();
+    }
+
+    private static long append(SourceWriter writer, String topic, long producer, long sequence, String... values)
+            throws IOException {
+        List<Entry> records = Stream.of(values)
+                .map(value -> new Entry(0, 0, null, UTF_8.encode(value), List.of()))
+                .toList();
+        return writer.append(new SourceReader.Partition(topic, 0), producer, sequence, records);
     }
 
     private static void createTopics(Admin admin, JavaClients kafka) throws ExecutionException, InterruptedException {
@@ -121,12 +223,10 @@ class LinkedMoveTest {
             }
             producer.send(new ProducerRecord<>(COMPACTED.topic(), "price-0", null));
             producer.flush();
-            admin.deleteRecords(Map.of(TRIMMED, RecordsToDelete.beforeOffset(STEP)))
-                    .all()
-                    .get();
+            trim(admin);
             Await.until("Kafka has each key of the compacted topic once", Await.HANG, () -> {
                 // Kafka cleans only closed segments, and only a later record closes one.
-                Content found = content(kafka, List.of(COMPACTED));
+                Content found = kafka.content(List.of(COMPACTED));
                 producer.send(new ProducerRecord<>(COMPACTED.topic(), "after-" + found.ends(), "filler"))
                         .get();
                 return found.records().stream()
@@ -137,9 +237,20 @@ class LinkedMoveTest {
         }
     }
 
-    private void copyUnderLoad(MovingGuide guide, JavaClients kafka, TestCluster cluster) throws IOException {
-        try (KafkaProducer<String, String> producer =
-                kafka.producer(Map.of("transactional.id", "shop", "compression.type", "zstd"))) {
+    private static void trim(Admin admin) throws ExecutionException, InterruptedException {
+        admin.deleteRecords(Map.of(TRIMMED, RecordsToDelete.beforeOffset(STEP)))
+                .all()
+                .get();
+    }
+
+    private void copyUnderLoad(MovingGuide guide, SourceKafka source, TestCluster cluster, boolean killsKafka)
+            throws ExecutionException, InterruptedException, IOException {
+        JavaClients kafka = new JavaClients(source.address());
+        try (KafkaProducer<String, String> producer = kafka.producer(Map.of(
+                "transactional.id", "shop",
+                "compression.type", "zstd",
+                "transaction.timeout.ms", "600000",
+                "max.block.ms", "600000"))) {
             producer.initTransactions();
             feed(producer);
             WatchedTopic copy = new WatchedTopic(cluster, TOPIC);
@@ -155,23 +266,18 @@ class LinkedMoveTest {
             }
             readOn(kafka, "earliest", sent / 2);
 
-            // The leader changes while a transaction is open at the source.
+            // The leaders change while a transaction is open at the source.
             beginToAbort(producer);
             cluster.leader(TOPIC, 0).kill();
+            if (killsKafka) {
+                source.killAndRestart();
+                // Kafka stores the start of a log only once a minute.
+                trim(source.admin());
+            }
             producer.abortTransaction();
             feed(producer);
         }
-        // Kafka answers a commit before it has written the markers, which move the ends.
-        try (Admin admin = kafka.admin()) {
-            Await.until(
-                    "the last transaction has its markers",
-                    Await.HANG,
-                    () -> admin.describeTransactions(List.of("shop"))
-                                    .description("shop")
-                                    .get()
-                                    .state()
-                            == TransactionState.COMPLETE_COMMIT);
-        }
+        Await.until("the last transaction has its markers", Await.HANG, () -> kafka.isStable(ORDERS));
     }
 
     /** Aborts one transaction, and commits one. */
@@ -261,29 +367,6 @@ class LinkedMoveTest {
                 return Count.of(count, billed).lost() == 0;
             });
             member.commitSync();
-        }
-    }
-
-    private static Content content(JavaClients clients, List<TopicPartition> partitions) {
-        try (KafkaConsumer<String, String> consumer = clients.consumer(Map.of(
-                "isolation.level", "read_committed", "auto.offset.reset", "earliest", "fetch.max.wait.ms", "50"))) {
-            consumer.assign(partitions);
-            Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
-            List<Stored> records = new ArrayList<>();
-            Await.until("a consumer has reached " + ends, Await.HANG, () -> {
-                consumer.poll(POLL)
-                        .forEach(record -> records.add(new Stored(
-                                record.topic(),
-                                record.partition(),
-                                record.offset(),
-                                record.timestamp(),
-                                record.key(),
-                                record.value())));
-                return ends.entrySet().stream().allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
-            });
-            // The sort is stable, so each partition keeps the order in which it was read.
-            records.sort(Comparator.comparing(Stored::topic).thenComparingInt(Stored::partition));
-            return new Content(consumer.beginningOffsets(partitions), ends, records);
         }
     }
 }

@@ -42,13 +42,21 @@ public final class SourceKafka implements AutoCloseable {
 
     /** Returns when the broker serves. */
     public SourceKafka(Path directory, Set<Option> options, String... settings) throws IOException {
+        this(KafkaBroker.Release.V4_4, directory, options, settings);
+    }
+
+    SourceKafka(KafkaBroker.Release release, Path directory, Set<Option> options, String... settings)
+            throws IOException {
         List<String> lines = new ArrayList<>(List.of(settings));
         if (options.contains(Option.ACLS)) {
-            lines.add("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+            lines.add("authorizer.class.name="
+                    + (release == KafkaBroker.Release.V2_8
+                            ? "kafka.security.authorizer.AclAuthorizer"
+                            : "org.apache.kafka.metadata.authorizer.StandardAuthorizer"));
             lines.add("super.users=User:ANONYMOUS");
         }
         hasLogin = !options.isEmpty();
-        broker = new KafkaBroker(directory, lines.toArray(String[]::new));
+        broker = new KafkaBroker(release, directory, lines.toArray(String[]::new));
         admin = Admin.create(Map.of("bootstrap.servers", broker.address(), "enable.metrics.push", false));
         try {
             broker.awaitListening();
@@ -71,6 +79,10 @@ public final class SourceKafka implements AutoCloseable {
 
     public Admin admin() {
         return admin;
+    }
+
+    void killAndRestart() throws IOException {
+        broker.killAndRestart();
     }
 
     /** Writes the file of this source. */
