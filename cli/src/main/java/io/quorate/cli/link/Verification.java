@@ -38,9 +38,6 @@ final class Verification {
     private static final int MAX_FAILURES = 5;
     /** So one damaged partition does not hide the others. */
     private static final int NAMED_PER_PARTITION = 5;
-    /** A suspect of {@link RecordComparison} takes up to 200 bytes, and they get a quarter of the heap. */
-    private static final int MAX_SUSPECTS =
-            (int) Math.min(4_000_000, Runtime.getRuntime().maxMemory() / 4 / 200);
     /** A link copies offsets once a second, so an offset that differs gets this many further looks. */
     private static final int FURTHER_LOOKS = 5;
 
@@ -232,7 +229,7 @@ final class Verification {
             }
         };
         long start = subject.promoted ? 0 : subject.starts.get(partition.number());
-        long sourceEnd = new RecordComparison(source.records(partition), copy, compacted, MAX_SUSPECTS, listener)
+        long sourceEnd = new RecordComparison(source.records(partition), copy, compacted, RecordHash.MAX_KEPT, listener)
                 .compare(start, end, subject.promoted);
         subject.settled &= subject.promoted || sourceEnd == end;
         findings.partitions++;
@@ -296,6 +293,7 @@ final class Verification {
                 || here.filter(described -> !described.members().isEmpty()).isPresent();
         Map<GroupOffset, Mismatch> found = new LinkedHashMap<>();
         SortedSet<String> excuses = new TreeSet<>();
+        List<Partition> undecided = new ArrayList<>();
         originals.forEach((partition, original) -> {
             Subject subject = Objects.requireNonNull(subjects.get(partition.topic()));
             long copied = copies.getOrDefault(partition, -1L);
@@ -306,17 +304,28 @@ final class Verification {
                 excuses.add("it has members");
             } else if (!subject.settled) {
                 excuses.add("the copy of a topic is not at its end");
-            } else if (subject.promoted && copied > original) {
-                excuses.add("it has read on here since the promotion");
-            } else {
+            } else if (!subject.promoted || copied < original || copied > endOf(partition)) {
                 found.put(new GroupOffset(group, partition), new Mismatch(original, copied));
+            } else if (partition.number() >= subject.ends.size() || copied > subject.ends.get(partition.number())) {
+                excuses.add("it has read records that were written here");
+            } else {
+                // The link could have stored this offset as well.
+                undecided.add(partition);
             }
         });
         if (isFirstLook) {
             findings.groups++;
+            if (!undecided.isEmpty()) {
+                findings.notCompared.add("group " + group + " in " + undecided.get(0)
+                        + ": its offset is higher here; it has read on since the promotion, or it skips records");
+            }
             excuses.forEach(excuse -> findings.notes.add("the offsets of group " + group + " differ, but " + excuse));
         }
         return found;
+    }
+
+    private long endOf(Partition partition) {
+        return client.admin().tail(partition.topic(), partition.number()).highWatermark();
     }
 
     private Optional<GroupDescription> describe(String group) {
