@@ -11,16 +11,25 @@ import io.quorate.cli.base.LoopbackPorts;
 import io.quorate.cli.base.Pause;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.consumer.ConsumedRecord;
+import io.quorate.client.consumer.Consumer;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.IdempotentHandler;
+import io.quorate.client.consumer.StoredCheckpoint;
 import io.quorate.client.link.LinkInfo;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.server.QuorateServer;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -165,6 +174,72 @@ class LinkSwitchTest {
         awaitCopied(west);
         assertEquals(List.of("0=a", "1=b", "2=c", "3=d"), records(west));
         assertFalse(Files.exists(directory.resolve("quorate-uncopied")));
+    }
+
+    /** The ways in which an application uses its own checkpoints. */
+    enum Application {
+        RESUMES_AT_THEM,
+        GIVES_THEM_TO_THE_HANDLER,
+        ASKS_WHAT_THEY_COVER;
+
+        /** Starts, and stops after the record with this value. Without a group, it gets all records that it does not seek past. */
+        void process(String address, Ledger ledger, String last) throws Exception {
+            ConsumerConfig config =
+                    this == RESUMES_AT_THEM ? ConsumerConfig.DEFAULT.withCheckpoints(ledger) : ConsumerConfig.DEFAULT;
+            var handler = new IdempotentHandler<>(ledger, (values, record) -> values.add(valueOf(record)));
+            try (QuorateClient client = QuorateClient.connect(ClientConfig.of(address));
+                    Consumer consumer = client.consumer("orders", config)) {
+                List<ConsumedRecord> records = List.of();
+                while (records.stream().map(Application::valueOf).noneMatch(last::equals)) {
+                    records = consumer.poll(Duration.ofSeconds(1));
+                    if (this == GIVES_THEM_TO_THE_HANDLER) {
+                        handler.handle(records);
+                    } else {
+                        for (ConsumedRecord record : records) {
+                            apply(record, ledger);
+                        }
+                    }
+                }
+            }
+        }
+
+        private void apply(ConsumedRecord record, Ledger ledger) throws Exception {
+            Optional<StoredCheckpoint> stored = ledger.loadWithGeneration(record.partition());
+            if (this == RESUMES_AT_THEM
+                    || stored.filter(at -> at.covers(record)).isEmpty()) {
+                ledger.advanceWithGeneration(
+                        stored, record.checkpointWithGeneration(), values -> values.add(valueOf(record)));
+            }
+        }
+
+        private static String valueOf(ConsumedRecord record) {
+            return new String(record.value(), StandardCharsets.UTF_8);
+        }
+    }
+
+    @Test
+    @DisplayName("an application's checkpoints hold after a switch, a switch back, and a forced promotion")
+    void checkpoints() throws Exception {
+        Map<Application, Ledger> ledgers = new EnumMap<>(Application.class);
+        appendAndProcess(east, "b", ledgers);
+        ok(west, "link reverse dr --source-bootstrap " + east);
+        appendAndProcess(west, "c", ledgers);
+        ok(east, "link reverse dr --source-bootstrap " + west);
+        appendAndProcess(east, "d", ledgers);
+        awaitCopied(west);
+        ok(west, "link promote dr --force");
+        appendAndProcess(east, "lost", ledgers);
+        appendAndProcess(west, "e", ledgers);
+
+        ledgers.forEach((application, ledger) ->
+                assertEquals(List.of("a", "b", "c", "d", "lost", "e"), ledger.values, application.name()));
+    }
+
+    private void appendAndProcess(String address, String value, Map<Application, Ledger> ledgers) throws Exception {
+        append(address, value);
+        for (Application application : Application.values()) {
+            application.process(address, ledgers.computeIfAbsent(application, first -> new Ledger()), value);
+        }
     }
 
     private void split() {

@@ -3,6 +3,8 @@ package io.quorate.client.consumer;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.client.internal.checkpoint.Partners;
+
 /**
  * The place at which processing of a partition goes on.
  *
@@ -19,10 +21,17 @@ public record Checkpoint(TopicPartition partition, long groupId, long nextOffset
         }
     }
 
-    /** Whether the record lies before this checkpoint. All records of an earlier topic with the same name do. */
+    /**
+     * Whether the record lies before this checkpoint. All records of an earlier topic with the same name do. A topic and its copy in
+     * a linked cluster count as one, if a consumer has delivered the record.
+     */
     public boolean covers(ConsumedRecord record) {
-        boolean sameTopic = groupId == 0 || groupId == record.groupId();
+        boolean sameTopic = groupId == 0 || groupId == record.groupId() || isOfLinkedCluster(record);
         return partition.equals(record.partition())
                 && (sameTopic ? record.offset() < nextOffset : record.groupId() < groupId);
+    }
+
+    boolean isOfLinkedCluster(ConsumedRecord record) {
+        return Partners.include(record.partition(), record.groupId(), groupId);
     }
 }

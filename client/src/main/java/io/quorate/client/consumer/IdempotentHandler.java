@@ -137,9 +137,9 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
 
     private boolean applyAfter(Optional<StoredCheckpoint> stored, long known, List<ConsumedRecord> records)
             throws Exception {
-        Optional<StoredCheckpoint> done = stored.map(this::withKnownGeneration);
+        Optional<StoredCheckpoint> done =
+                stored.map(this::withKnownGeneration).map(checkpoint -> inClusterOf(records.get(0), checkpoint));
         done.ifPresent(checkpoint -> checkNotRestored(checkpoint, records.get(records.size() - 1)));
-        done.ifPresent(checkpoint -> checkSameCluster(checkpoint.checkpoint(), records.get(0)));
         done.ifPresent(checkpoint -> checkSameHistory(checkpoint, records));
         List<ConsumedRecord> fresh = records.stream()
                 .filter(record -> done.isEmpty() || !done.get().covers(record))
@@ -154,7 +154,7 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
                             + " would cover an earlier record that a parallel handler has not"
                             + " finished; pass the store to ConsumerConfig.withCheckpoints, which keeps each partition in order");
         }
-        checkNoHole(stored.map(StoredCheckpoint::checkpoint), known, fresh.get(0));
+        checkNoHole(done.map(StoredCheckpoint::checkpoint), known, fresh.get(0));
         ConsumedRecord last = fresh.get(fresh.size() - 1);
         boolean advanced = store.advanceWithGeneration(stored, last.checkpointWithGeneration(), transaction -> {
             for (ConsumedRecord record : fresh) {
@@ -173,6 +173,14 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         return stored.lastGeneration() == 0 && own != null && isOwn ? own.checkpoint() : stored;
     }
 
+    /** After a switch to a linked cluster, only the offset of a checkpoint still holds. */
+    private static StoredCheckpoint inClusterOf(ConsumedRecord record, StoredCheckpoint stored) {
+        Checkpoint checkpoint = stored.checkpoint();
+        return checkpoint.isOfLinkedCluster(record)
+                ? new StoredCheckpoint(new Checkpoint(record.partition(), record.groupId(), checkpoint.nextOffset()), 0)
+                : stored;
+    }
+
     /** A checkpoint covers the earlier topics of its name. But a restore can bring one back, which then gets new records. */
     private static void checkNotRestored(StoredCheckpoint stored, ConsumedRecord record) {
         long groupId = stored.checkpoint().groupId();
@@ -182,19 +190,6 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
             throw new CheckpointException("the checkpoint of " + record.partition() + " has the group id " + groupId
                     + ", but a restore has brought back the earlier topic with " + record.groupId()
                     + "; delete the checkpoint, or set it to a place in that topic");
-        }
-    }
-
-    /**
-     * A handler that has worked on the partition is overtaken if the topic is created again. But one that begins below the
-     * checkpoint's group id has probably moved to another cluster, where it would skip all records for ever.
-     */
-    private void checkSameCluster(Checkpoint stored, ConsumedRecord record) {
-        if (record.groupId() < stored.groupId() && !reached.containsKey(record.partition())) {
-            throw new CheckpointException("the checkpoint of " + record.partition() + " has the group id "
-                    + stored.groupId() + ", but the record has " + record.groupId()
-                    + "; if a link has copied the topic from another cluster, set the checkpoint's group id and generation"
-                    + " to 0. If the topic was just created again, open a new consumer");
         }
     }
 

@@ -82,11 +82,7 @@ record ConfigReads(Protocol.Host host) {
             return Lookups.topic(grant, resource.name())
                     // The topic may be newer than this registry.
                     .mapRefusal(unknown -> current ? unknown : Lookups.NOT_CURRENT)
-                    .map(topic -> TopicConfigs.describe(
-                            topic.settings(),
-                            topic.settings().listedReplicas(topic.replicationFactor()),
-                            host.settings().maxBatchBytes(),
-                            isForLink));
+                    .map(topic -> TopicConfigs.describe(topic, host.settings().maxBatchBytes(), isForLink));
         }
         String self = String.valueOf(host.settings().nodeId().value());
         if (!resource.isCluster() && !resource.name().equals(self)) {

@@ -3,6 +3,7 @@ package io.quorate.kafka.admin;
 
 import io.quorate.kafka.admin.ConfigValue.Layer;
 import io.quorate.kafka.admin.ConfigValue.Source;
+import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SettingType;
@@ -11,6 +12,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.links.source.GroupIds;
 import io.quorate.node.text.Suggestion;
 import java.util.ArrayList;
 import java.util.List;
@@ -162,11 +164,17 @@ public final class TopicConfigs {
         return all;
     }
 
-    /** @param withOwn whether to add the settings that Kafka lacks, as a link needs them */
-    static List<ConfigValue> describe(
-            TopicSettings settings, int replicationFactor, int nodeBatchBytes, boolean withOwn) {
-        List<ConfigValue> all = new ArrayList<>(describe(settings, replicationFactor, nodeBatchBytes));
-        for (TopicSetting<?> row : withOwn ? OWN : List.<TopicSetting<?>>of()) {
+    /** @param isForLink whether to add the settings that Kafka lacks, and the group ids */
+    static List<ConfigValue> describe(TopicView topic, int nodeBatchBytes, boolean isForLink) {
+        TopicSettings settings = topic.settings();
+        List<ConfigValue> all =
+                new ArrayList<>(describe(settings, settings.listedReplicas(topic.replicationFactor()), nodeBatchBytes));
+        if (!isForLink) {
+            return all;
+        }
+        Layer ids = new Layer(GroupIds.textOf(topic), Source.TOPIC);
+        all.add(new ConfigValue(GroupIds.SETTING, List.of(ids), SettingType.Kind.STRING, true, ""));
+        for (TopicSetting<?> row : OWN) {
             Layer value = new Layer(String.valueOf(settings.get(row)), Source.TOPIC);
             all.add(new ConfigValue(row.name(), List.of(value), row.type().kind(), false, row.description()));
         }

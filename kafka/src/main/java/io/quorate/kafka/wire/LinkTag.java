@@ -12,7 +12,7 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
  *
  * <pre>
  *   request           its field                    the answer
- *   DescribeConfigs   empty                        a topic also has the settings that Kafka lacks
+ *   DescribeConfigs   empty                        a topic also has the settings that Kafka lacks, and its group ids
  *   ListGroups        empty                        the names of the whole cluster's groups, and an empty field
  *   DescribeCluster   the digest of the last copy  users and rules in the field; an empty one with an error
  * </pre>

@@ -5,11 +5,13 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumedRecord.Origin;
 import io.quorate.client.consumer.Gap;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.internal.checkpoint.Generations;
+import io.quorate.client.internal.checkpoint.Partners;
 import io.quorate.client.internal.reader.PartitionFeed;
 import io.quorate.client.internal.reader.PartitionFeed.Obstacle;
 import java.util.ArrayDeque;
@@ -73,6 +75,18 @@ final class Cursor {
 
     Claim claim() {
         return claim;
+    }
+
+    boolean isOfLinkedCluster(Checkpoint checkpoint) {
+        return partners()
+                .filter(known -> known.otherIds().contains(checkpoint.groupId()))
+                .isPresent();
+    }
+
+    private Optional<Partners> partners() {
+        return parts.cluster()
+                .partners(claim.partition().topic(), claim.partition().partition())
+                .filter(known -> known.groupId() == claim.groupId());
     }
 
     /** Begins a partition that has no commit or checkpoint. */
@@ -243,6 +257,8 @@ final class Cursor {
     }
 
     private void decode(PartitionFeed feed, boolean idle) {
+        // The client may have described the partition only to read it.
+        partners().ifPresent(known -> known.attachTo(claim.partition()));
         List<ConsumedRecord> records = feed.read(
                 doubt.isPresent() ? 1 : parts.config().maxPollRecords(),
                 (record, appendTimeMillis) -> new ConsumedRecord(

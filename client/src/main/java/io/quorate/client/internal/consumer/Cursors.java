@@ -161,7 +161,13 @@ final class Cursors {
         // An empty store asks for all records again, unless the group's commit is the only trace of where to start.
         boolean replays = source.isPresent() && !parts.hasMovingStart();
         long start = claim.startOffset();
-        if (stored.isPresent()) {
+        if (stored.isPresent() && cursor.isOfLinkedCluster(stored.get().checkpoint())) {
+            resume(
+                    cursor,
+                    new Checkpoint(
+                            claim.partition(), 0, stored.get().checkpoint().nextOffset()),
+                    0);
+        } else if (stored.isPresent()) {
             resume(cursor, stored.get().checkpoint(), stored.get().lastGeneration());
         } else if (replays) {
             cursor.seek(parts.config().start());
@@ -197,10 +203,10 @@ final class Cursors {
         } else if (checkpoint.groupId() < claim.groupId()) {
             cursor.beginAt(new Gap.Recreated(claim.partition(), checkpoint.nextOffset()));
         } else {
-            throw new IllegalStateException("the checkpoint of " + claim.partition() + " has the group id "
-                    + checkpoint.groupId() + ", but the partition has " + claim.groupId()
-                    + "; delete the checkpoint if it comes from another cluster, or from a topic that a restore has lost."
-                    + " If a link has copied the topic, set its group id and generation to 0 instead");
+            throw new IllegalStateException(
+                    "the checkpoint of " + claim.partition() + " has the group id "
+                            + checkpoint.groupId() + ", but the partition has " + claim.groupId()
+                            + "; delete the checkpoint if it comes from another cluster, or from a topic that a restore has lost");
         }
     }
 

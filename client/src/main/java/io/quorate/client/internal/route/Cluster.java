@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.ClientMetrics;
 import io.quorate.client.internal.checkpoint.Generations;
+import io.quorate.client.internal.checkpoint.Partners;
 import io.quorate.client.internal.net.Address;
 import io.quorate.client.internal.net.Backoff;
 import io.quorate.client.internal.net.ClientLoop;
@@ -32,6 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 
@@ -86,6 +88,9 @@ public final class Cluster {
 
     private final Map<PartitionKey, Leadership> leaders = new HashMap<>();
     private final Map<PartitionKey, Placement> placements = new HashMap<>();
+    /** Only partitions that a link has copied. Consumers read it on their own threads. */
+    private final Map<PartitionKey, Partners> partners = new ConcurrentHashMap<>();
+
     private final Map<String, TopicLookup> lookups = new HashMap<>();
     private final Map<String, TopicWatch> watches = new HashMap<>();
     private final Map<String, LostGroups> lostGroups = new HashMap<>();
@@ -402,11 +407,20 @@ public final class Cluster {
                     key,
                     new Placement(partition.getGroupId(), List.copyOf(partition.getReplicasList())),
                     (known, told) -> told.groupId() >= known.groupId() ? told : known);
+            if (partition.getPartnerGroupIdsCount() > 0) {
+                partners.put(
+                        key, new Partners(partition.getGroupId(), List.copyOf(partition.getPartnerGroupIdsList())));
+            }
         }
         TopicWatch watch = watches.get(topic.getName());
         if (watch != null) {
             watch.described(topic);
         }
+    }
+
+    /** From the last description that had any. Any thread. */
+    public Optional<Partners> partners(String topic, int partition) {
+        return Optional.ofNullable(partners.get(new PartitionKey(topic, partition)));
     }
 
     private static Leadership newer(Leadership known, Leadership heard) {
@@ -483,6 +497,7 @@ public final class Cluster {
     void forget(String topic) {
         leaders.keySet().removeIf(key -> key.topic().equals(topic));
         placements.keySet().removeIf(key -> key.topic().equals(topic));
+        partners.keySet().removeIf(key -> key.topic().equals(topic));
     }
 
     /**

@@ -253,6 +253,7 @@ public record ClusterView(
      * @param leaderId 0 if unknown
      * @param leaving the nodes whose replica is being removed
      * @param joining the nodes whose replica is being added
+     * @param partners the group ids of the partition in the clusters that a link has copied it from
      */
     public record PartitionView(
             int partition,
@@ -261,8 +262,21 @@ public record ClusterView(
             int leaderId,
             long generation,
             List<Integer> leaving,
-            List<Integer> joining) {
+            List<Integer> joining,
+            List<Long> partners) {
+        public PartitionView(
+                int partition,
+                long groupId,
+                List<Integer> replicas,
+                int leaderId,
+                long generation,
+                List<Integer> leaving,
+                List<Integer> joining) {
+            this(partition, groupId, replicas, leaderId, generation, leaving, joining, List.of());
+        }
+
         public PartitionView {
+            partners = List.copyOf(partners);
             replicas = List.copyOf(replicas);
             leaving = List.copyOf(leaving);
             joining = List.copyOf(joining);
@@ -288,7 +302,8 @@ public record ClusterView(
                     leaderId,
                     generation,
                     replaced,
-                    joining.stream().filter(first::contains).toList());
+                    joining.stream().filter(first::contains).toList(),
+                    partners);
         }
     }
 

@@ -80,6 +80,17 @@ public final class LinkTable {
         return Optional.ofNullable(topics.get(name));
     }
 
+    /** The group ids that a partition has in other clusters. */
+    public List<Long> partnersOf(String topic, int partition, long ownGroupId) {
+        StoredLinkedTopic linked = topics.get(topic);
+        return linked == null
+                ? List.of()
+                : new TopicOfLink(linked)
+                        .partnersOf(partition).stream()
+                                .filter(id -> id != ownGroupId)
+                                .toList();
+    }
+
     /** Whether the link still fetches the topic. */
     public static boolean isCopied(StoredLinkedTopic topic) {
         return topic.getStageValue() < Stage.STAGE_PROMOTING_VALUE;
@@ -259,6 +270,9 @@ public final class LinkTable {
                         .setLink(link.getName())
                         .setGroupId(ids.get(0))
                         .setStage(Stage.STAGE_COPYING)
+                        .addAllPartners(topic(name)
+                                .map(StoredLinkedTopic::getPartnersList)
+                                .orElse(List.of()))
                         .setAttachments(topic(name)
                                         .map(StoredLinkedTopic::getAttachments)
                                         .orElse(0L)
@@ -333,6 +347,8 @@ public final class LinkTable {
         }
         return next.toBuilder()
                 .setStageValue(Math.max(known.getStageValue(), next.getStageValue()))
+                .clearPartners()
+                .addAllPartners(known.getPartnersList())
                 .setCopiedUntilMs(Math.max(known.getCopiedUntilMs(), next.getCopiedUntilMs()))
                 .setCompleteMs(Math.max(known.getCompleteMs(), next.getCompleteMs()))
                 .setMayLackTombstones(known.getMayLackTombstones() || next.getMayLackTombstones())

@@ -43,6 +43,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 
 /**
  * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
@@ -419,7 +420,7 @@ public final class MetadataStateMachine implements StateMachine {
             }
             case CREATE_TOPIC -> topicRules.create((Change.CreateTopic) change, List.of());
             case RESTORE_TOPIC -> topicRules.restoreTopic((Change.RestoreTopic) change);
-            case ALTER_TOPIC -> topicRules.alter((Change.AlterTopic) change, false);
+            case ALTER_TOPIC -> topicRules.alter((Change.AlterTopic) change, Optional.empty());
             case LINK_TOPIC -> topicRules.linkTopic((Change.LinkTopic) change);
             case LINKS -> changeLinks(((Change.Links) change).change());
             case DELETE_TOPIC -> topicRules.delete((Change.DeleteTopic) change);
@@ -577,10 +578,17 @@ public final class MetadataStateMachine implements StateMachine {
         return new Outcome.TopicDeleted(topic);
     }
 
-    /** Returns new partitions with these replicas, and uses up a group id for each. */
-    List<TopicState.PartitionState> withGroups(List<List<NodeId>> placements) {
+    /**
+     * Returns new partitions with these replicas, and uses up a group id for each.
+     *
+     * @param avoided by the place in the list: the ids that a partition must not get
+     */
+    List<TopicState.PartitionState> withGroups(List<List<NodeId>> placements, IntFunction<List<Long>> avoided) {
         List<TopicState.PartitionState> created = new ArrayList<>(placements.size());
         for (List<NodeId> replicas : placements) {
+            while (avoided.apply(created.size()).contains(nextGroupId)) {
+                nextGroupId++;
+            }
             created.add(new TopicState.PartitionState(nextGroupId++, replicas));
         }
         return created;

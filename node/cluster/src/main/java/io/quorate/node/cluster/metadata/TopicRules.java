@@ -8,6 +8,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.node.cluster.link.TopicOfLink;
 import io.quorate.node.cluster.metadata.NamespaceShares.Size;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.GroupName;
@@ -24,14 +25,16 @@ import java.util.Optional;
  */
 record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
     Outcome create(Change.CreateTopic create, List<Integer> earlierPartitionCounts) {
-        return create(create, earlierPartitionCounts, registry.links().whyReserved(create.topic()));
+        return create(create, earlierPartitionCounts, Optional.empty());
     }
 
     private Outcome create(
-            Change.CreateTopic create, List<Integer> earlierPartitionCounts, Optional<Refusal> reserved) {
+            Change.CreateTopic create, List<Integer> earlierPartitionCounts, Optional<TopicOfLink> byLink) {
         if (registry.topics().containsKey(create.topic())) {
             return new Outcome.Refused(topicExists(create.topic()));
         }
+        Optional<Refusal> reserved =
+                byLink.isPresent() ? Optional.empty() : registry.links().whyReserved(create.topic());
         Optional<Refusal> refusal = reserved.or(() -> limits.tooManyToCreate(
                         create.topic(), create.placements().size()))
                 .or(() -> limits.tooFewNodes(create.replicationFactor()))
@@ -48,7 +51,7 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                 create.topic(),
                 create.replicationFactor(),
                 create.settings(),
-                registry.withGroups(create.placements()),
+                withGroups(create.placements(), 0, byLink),
                 earlierPartitionCounts));
     }
 
@@ -81,15 +84,19 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
     Outcome linkTopic(Change.LinkTopic change) {
         LinkTable links = registry.links();
         if (change.change() instanceof Change.AlterTopic alter) {
-            return change.linked()
+            Outcome altered = change.linked()
                     .whyNotAltered(links)
                     .<Outcome>map(Outcome.Refused::new)
-                    .orElseGet(() -> alter(alter, true));
+                    .orElseGet(() -> alter(alter, Optional.of(change.linked())));
+            if (altered instanceof Outcome.TopicChanged) {
+                change.linked().notePartners(links);
+            }
+            return altered;
         }
         Outcome outcome = change.linked()
                 .whyNotAttached(links)
                 .<Outcome>map(Outcome.Refused::new)
-                .orElseGet(() -> create((Change.CreateTopic) change.change(), List.of(), Optional.empty()));
+                .orElseGet(() -> create((Change.CreateTopic) change.change(), List.of(), Optional.of(change.linked())));
         if (outcome instanceof Outcome.TopicChanged created) {
             change.linked().attach(links, created.topic().firstGroupId());
         }
@@ -102,8 +109,15 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                 .orElseGet(Outcome.LinksChanged::new);
     }
 
-    /** @param isByLink only its link changes the partitions and the settings of a topic that is copied */
-    Outcome alter(Change.AlterTopic alter, boolean isByLink) {
+    /** A copy gets other group ids than its source, so that a client can tell from which cluster a checkpoint is. */
+    private List<TopicState.PartitionState> withGroups(
+            List<List<NodeId>> placements, int first, Optional<TopicOfLink> byLink) {
+        return registry.withGroups(placements, added -> byLink.map(link -> link.partnersOf(first + added))
+                .orElse(List.of()));
+    }
+
+    /** @param byLink only its link changes the partitions and the settings of a topic that is copied */
+    Outcome alter(Change.AlterTopic alter, Optional<TopicOfLink> byLink) {
         TopicState topic = registry.topics().get(alter.topic());
         if (topic == null) {
             return new Outcome.Refused(PartitionRefusals.unknownTopic(alter.topic()));
@@ -123,7 +137,8 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                         : registry.restores()
                                 .whyNotServed(topic.name())
                                 .map(why -> Refusal.of(Reason.CHANGE_REFUSED, why.message())))
-                .or(() -> isByLink || (added.isEmpty() && LinkTable.differOnlyInTiering(topic.settings(), after))
+                .or(() -> byLink.isPresent()
+                                || (added.isEmpty() && LinkTable.differOnlyInTiering(topic.settings(), after))
                         ? Optional.empty()
                         : registry.links()
                                 .whyNotWritable(topic.name())
@@ -145,7 +160,7 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
             return new Outcome.Refused(refusal.get());
         }
         List<TopicState.PartitionState> all = new ArrayList<>(topic.partitions());
-        all.addAll(registry.withGroups(added));
+        all.addAll(withGroups(added, count, byLink));
 
         List<Integer> counts = new ArrayList<>(topic.earlierPartitionCounts());
         if (!added.isEmpty() && registry.features().isOn(Feature.PARTITION_COUNTS)) {

@@ -303,7 +303,8 @@ public final class ClusterDescription {
                 leader.nodeId(),
                 leader.generation(),
                 nodeIds(partition.leaving()),
-                nodeIds(partition.joining()));
+                nodeIds(partition.joining()),
+                metadata.registry().links().partnersOf(topic.name(), number, partition.groupId()));
     }
 
     public Topology.Leader leaderOf(long groupId) {

@@ -108,6 +108,7 @@ public final class ViewCodec {
                 .setGeneration(view.generation())
                 .addAllLeaving(view.leaving())
                 .addAllJoining(view.joining())
+                .addAllPartnerGroupIds(view.partners())
                 .build();
     }
 

@@ -3,6 +3,7 @@ package io.quorate.node.links.control;
 
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.internal.v1.StoredLinkedTopic.Partners;
 import io.quorate.internal.v1.StoredLinkedTopic.Stage;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -14,6 +15,7 @@ import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicChanges;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.links.source.GroupIds;
 import io.quorate.node.links.source.Source;
 import io.quorate.node.links.source.SourceCalls.Cluster;
 import io.quorate.node.links.source.SourceCalls.Topic;
@@ -36,8 +38,13 @@ record TopicSync(NodeContext node, Source source) {
      * The selected topics of the source.
      *
      * @param settings by name
+     * @param partners by name
      */
-    record Selected(Cluster cluster, List<Topic> topics, Map<String, Result<TopicSettings.Change>> settings) {}
+    record Selected(
+            Cluster cluster,
+            List<Topic> topics,
+            Map<String, Result<TopicSettings.Change>> settings,
+            Map<String, List<Partners>> partners) {}
 
     /** Leaves out the topics that the link has promoted. */
     void select(StoredLink link, Consumer<Result<Selected>> answer) {
@@ -56,9 +63,15 @@ record TopicSync(NodeContext node, Source source) {
                             names,
                             read -> answer.accept(read.map(texts -> {
                                 Map<String, Result<TopicSettings.Change>> settings = new TreeMap<>();
-                                names.forEach(name ->
-                                        settings.put(name, CopiedSettings.of(texts.getOrDefault(name, Map.of()))));
-                                return new Selected(cluster, topics, settings);
+                                Map<String, List<Partners>> partners = new TreeMap<>();
+                                for (Topic topic : topics) {
+                                    Map<String, String> told = texts.getOrDefault(topic.name(), Map.of());
+                                    settings.put(topic.name(), CopiedSettings.of(told));
+                                    partners.put(
+                                            topic.name(),
+                                            GroupIds.in(told, topic.partitions().size()));
+                                }
+                                return new Selected(cluster, topics, settings, partners);
                             })));
                 }));
     }
@@ -127,12 +140,17 @@ record TopicSync(NodeContext node, Source source) {
             Result<TopicSettings.Change> translated = settingsOf(selected, topic);
             if (translated instanceof Result.Refused<TopicSettings.Change> refused) {
                 problems.put(topic.name(), problem(topic, refused.refusal()));
-            } else if (change(link, topic, ((Result.Ok<TopicSettings.Change>) translated).value(), outcome -> {
-                if (outcome instanceof Outcome.Refused refused && isProblem(link, topic, refused.refusal())) {
-                    problems.put(topic.name(), problem(topic, refused.refusal()));
-                }
-                node.loop().execute(() -> changeEach(link, selected, left, problems, answer));
-            })) {
+            } else if (change(
+                    link,
+                    topic,
+                    selected.partners().getOrDefault(topic.name(), List.of()),
+                    ((Result.Ok<TopicSettings.Change>) translated).value(),
+                    outcome -> {
+                        if (outcome instanceof Outcome.Refused refused && isProblem(link, topic, refused.refusal())) {
+                            problems.put(topic.name(), problem(topic, refused.refusal()));
+                        }
+                        node.loop().execute(() -> changeEach(link, selected, left, problems, answer));
+                    })) {
                 return;
             }
         }
@@ -146,7 +164,12 @@ record TopicSync(NodeContext node, Source source) {
     }
 
     /** Returns false if there is nothing to change. There is no answer then. */
-    private boolean change(StoredLink link, Topic topic, TopicSettings.Change settings, Consumer<Outcome> answer) {
+    private boolean change(
+            StoredLink link,
+            Topic topic,
+            List<Partners> partners,
+            TopicSettings.Change settings,
+            Consumer<Outcome> answer) {
         TopicChanges changes = node.metadata().topicChanges();
         int partitions = topic.partitions().size();
         StoredLinkedTopic linked = own(link, topic.name()).orElse(null);
@@ -161,6 +184,7 @@ record TopicSync(NodeContext node, Source source) {
                     .setLink(link.getName())
                     .setSourceTopicId(topic.id())
                     .setStage(Stage.STAGE_COPYING)
+                    .addAllPartners(partners)
                     .setCompleteMs(node.time().millis())
                     .build();
             changes.byLink(new TopicOfLink(first))
@@ -171,11 +195,15 @@ record TopicSync(NodeContext node, Source source) {
         if (!SourceState.isSameTopic(linked, topic)
                 || !LinkTable.isCopied(linked)
                 || (partitions <= state.partitions().size()
+                        && partners.equals(linked.getPartnersList())
                         && settings.applyTo(state.settings()).equals(state.settings()))) {
             return false;
         }
         int grown = partitions > state.partitions().size() ? partitions : 0;
-        changes.byLink(new TopicOfLink(linked))
+        changes.byLink(new TopicOfLink(linked.toBuilder()
+                        .clearPartners()
+                        .addAllPartners(partners)
+                        .build()))
                 .alterTopic(topic.name(), linked.getGroupId(), settings, grown, 0, List.of(), answer);
         return true;
     }
