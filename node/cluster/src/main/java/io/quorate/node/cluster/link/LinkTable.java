@@ -36,6 +36,9 @@ public final class LinkTable {
     /** Each link has a thread and its connections on every node. */
     public static final int MAX_LINKS = 16;
 
+    /** A link names this many of its missing topics. */
+    public static final int MAX_MISSING = 10;
+
     private static final long RETRY_MILLIS = 500;
 
     private final Map<String, StoredLink> links = new TreeMap<>();
@@ -156,6 +159,7 @@ public final class LinkTable {
                         command.getAdvance().getPromotedLink());
             case FENCE -> fence(command.getFence());
             case RESUME -> resume(command.getResume());
+            case MISSING -> noteMissing(command.getMissing());
             case CHANGE_NOT_SET ->
                 throw new UnreadableLogException(
                         "a change of links that this release does not know; a newer one wrote it");
@@ -184,7 +188,7 @@ public final class LinkTable {
                 .clearFinishedTopics()
                 .clearPromoted()
                 .clearReservedTopics()
-                .clearHighestOffset()
+                .clearHighestOffset().clearMissingTopics().clearCopiedRevision()
                 .build();
     }
 
@@ -196,6 +200,24 @@ public final class LinkTable {
         return refusal;
     }
 
+    private Optional<Refusal> noteMissing(ChangeLinksCommand.Missing missing) {
+        links.computeIfPresent(missing.getLink(), (name, link) -> link.toBuilder().clearMissingTopics().addAllMissingTopics(missing.getTopicsList()).build());
+        return Optional.empty();
+    }
+
+    public void noteCopiedRevision(String link, long revision) {
+        links.computeIfPresent(link, (name, known) -> known.toBuilder().setCopiedRevision(revision).build());
+    }
+
+    /** Returns the topics that the link could not create, and those that a reversal has deleted for a new copy. */
+    public List<String> missingOf(StoredLink link) {
+        return (link.getFenced() ? link.getReservedTopicsList() : link.getMissingTopicsList()).stream()
+                .filter(name -> !link.getPromoted() && !link.getFinishedTopicsList().contains(name))
+                .filter(name -> topic(name).filter(found -> found.getLink().equals(link.getName())).isEmpty())
+                .limit(MAX_MISSING)
+                .toList();
+    }
+
     private Optional<Refusal> delete(String name) {
         if (find(name) instanceof Result.Refused<StoredLink> unknown) {
             return Optional.of(unknown.refusal());
@@ -204,6 +226,10 @@ public final class LinkTable {
                 .map(StoredLinkedTopic::getTopic)
                 .filter(this::isLinked)
                 .toList();
+        if (!unfinished.isEmpty() && Objects.requireNonNull(links.get(name)).getFenced()) {
+            return refused("a reversal has fenced the topics of link \"" + name + "\", which may have records that no other"
+                    + " cluster has; finish the reversal, or force the promotion here if the other cluster is lost");
+        }
         if (!unfinished.isEmpty()) {
             return refused(
                     "link \"" + name + "\" has " + unfinished.size() + " topics that are not promoted, such as \""
@@ -295,7 +321,7 @@ public final class LinkTable {
                 link.getName(),
                 link.toBuilder()
                         .clearFenced()
-                        .setStandby(resume.getStandby())
+                        .addAllMissingTopics(missingOf(link)).setStandby(resume.getStandby())
                         .setHighestOffset(resume.getHighestOffset())
                         .build());
         resume.getTopicsList()

@@ -23,6 +23,17 @@ public final class StandbyRule {
                 .findFirst();
     }
 
+    /**
+     * A restore takes the newest users. A link that has ended by then must not undo their changes.
+     *
+     * @param newest the links from the time of those users
+     */
+    public static StoredLink restored(StoredLink link, LinkTable newest) {
+        return link.toBuilder()
+                .setStandby(link.getStandby() && (link.getPromoted() || copier(newest).equals(Optional.of(link.getName()))))
+                .build();
+    }
+
     /** Empty if this link may change users and rules. */
     public static Optional<Refusal> whyNot(LinkTable links, String link) {
         Optional<String> copier = copier(links);

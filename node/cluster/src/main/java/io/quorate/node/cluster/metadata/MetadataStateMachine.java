@@ -357,7 +357,7 @@ public final class MetadataStateMachine implements StateMachine {
                 queues.all().stream()
                         .map(queue -> queue.keeping(names::contains))
                         .toList(),
-                links.all(),
+                links.all().stream().map(link -> StandbyRule.restored(link, users.links)).toList(),
                 links.topicsNamed(names::contains));
     }
 
@@ -508,7 +508,8 @@ public final class MetadataStateMachine implements StateMachine {
         Optional<String> copier = StandbyRule.copier(links);
         Outcome outcome = topicRules.changeLinks(change);
         if (!StandbyRule.copier(links).equals(copier)) {
-            access.forgetSource();
+            long revision = access.forgetSource().revision();
+            copier.ifPresent(link -> links.noteCopiedRevision(link, revision));
         }
         return outcome;
     }

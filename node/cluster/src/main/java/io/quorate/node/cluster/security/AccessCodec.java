@@ -244,7 +244,7 @@ public final class AccessCodec {
                 .clearSecret()
                 .clearCopied()
                 .clearIssuers();
-        access.getUsersBuilderList().forEach(user -> user.clearId().clearCopied());
+        access.getUsersBuilderList().forEach(user -> user.clearId());
         access.getNamespacesBuilderList().forEach(row -> row.clearReached().clearFull());
         image.issuers().forEach(issuer -> access.addIssuers(issuer.asDeclared()));
         ByteString content = AccessCopy.newBuilder()

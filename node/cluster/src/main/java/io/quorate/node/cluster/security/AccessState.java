@@ -545,9 +545,11 @@ public final class AccessState {
                                         + ", so the copies stay as they are; promote the link, or delete it and create it again"));
     }
 
-    /** Lets the next standby begin with any source. Only the registry calls this. */
-    public void forgetSource() {
+    /** Lets the next standby begin with any source, and returns how far the last one has come. Only the registry calls this. */
+    public History forgetSource() {
+        History last = copied;
         copied = History.NONE;
+        return last;
     }
 
     private Result<Integer> copyAll(AccessChange.Copied change) {

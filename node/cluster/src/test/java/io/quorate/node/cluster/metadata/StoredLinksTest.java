@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
+import io.quorate.raft.log.Payload;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.EntryId;
+import io.quorate.internal.v1.StoredArchive;
+import io.quorate.node.cluster.link.StandbyRule;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Optional;
+import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -29,7 +38,8 @@ class StoredLinksTest {
                 "0a016c" + "120163" // name, source
                         + "1a0b0801120174" + "1a0170" + "220178" // selection
                         + "2005" + "2a0166" + "3001" + "3801" // rate, finished topic, promoted, standby
-                        + "4001" + "4a0172" + "5009", // fenced, reserved topic, highest offset
+                        + "4001" + "4a0172" + "5009" // fenced, reserved topic, highest offset
+                        + "5a016d" + "6003", // missing topic, copied revision
                 StoredLink.newBuilder()
                         .setName("l")
                         .setSourceClusterId("c")
@@ -44,7 +54,7 @@ class StoredLinksTest {
                         .setStandby(true)
                         .setFenced(true)
                         .addReservedTopics("r")
-                        .setHighestOffset(9));
+                        .setHighestOffset(9).addMissingTopics("m").setCopiedRevision(3));
     }
 
     @Test
@@ -55,7 +65,8 @@ class StoredLinksTest {
                         + "32020809" + "380a" + "4001" // ends, time of the tombstones, their doubt
                         + "4802" + "520408031004" // attachments, join
                         + "580b" + "62010c" // copied until, source's ends
-                        + "6801" + "7001" + "7a0106", // forced, may differ, ends of the records
+                        + "6801" + "7001" + "7a0106" // forced, may differ, ends of the records
+                        + "8201030a0105", // partners
                 StoredLinkedTopic.newBuilder()
                         .setTopic("t")
                         .setLink("l")
@@ -74,7 +85,29 @@ class StoredLinksTest {
                         .addSourceEnds(12)
                         .setForced(true)
                         .setMayDiffer(true)
-                        .addRecordsEnds(6));
+                        .addRecordsEnds(6).addPartners(StoredLinkedTopic.Partners.newBuilder().addGroupIds(5)));
+    }
+
+    private static MetadataStateMachine withStandby() {
+        MetadataStateMachine registry = new MetadataStateMachine((id, outcome) -> {});
+        registry.links().apply(ChangeLinksCommand.newBuilder().setCreate(StoredLink.newBuilder().setName("l").setStandby(true)).build());
+        return registry;
+    }
+
+    @ParameterizedTest(name = "promoted since: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("copy users after a restore only if they did so at the time of the restored users:")
+    void restored(boolean isPromoted) {
+        MetadataStateMachine newest = withStandby();
+        if (isPromoted) {
+            newest.links().apply(ChangeLinksCommand.newBuilder().setAdvance(ChangeLinksCommand.Topics.newBuilder().setPromotedLink("l")).build());
+        }
+        Payload state = withStandby().restoredAs(List.of(), newest, newest, StoredArchive.Source.getDefaultInstance());
+
+        MetadataStateMachine restored = new MetadataStateMachine((id, outcome) -> {});
+        restored.restore(new GroupSnapshot(new EntryId(1, 9), 0, state, Payload.EMPTY));
+
+        assertEquals(isPromoted ? Optional.empty() : Optional.of("l"), StandbyRule.copier(restored.links()));
     }
 
     @Test
@@ -91,6 +124,7 @@ class StoredLinksTest {
                         .setAdvance(ChangeLinksCommand.Topics.newBuilder()
                                 .addTopics(topic)
                                 .setPromotedLink("l")));
+        assertBytes("3206" + "0a016c" + "120174", ChangeLinksCommand.newBuilder().setMissing(ChangeLinksCommand.Missing.newBuilder().setLink("l").addTopics("t")));
         assertBytes("22030a016c", ChangeLinksCommand.newBuilder().setFence(link));
         assertBytes(
                 "2a0c" + "0a016c" + "1001" + "1a030a0174" + "2009",

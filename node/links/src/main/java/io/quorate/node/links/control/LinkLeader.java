@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import java.util.TreeSet;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -33,7 +34,7 @@ import java.util.function.Supplier;
 /** The work for one link during one leadership of the registry. It keeps nothing that the next leader would need. Event loop only. */
 public final class LinkLeader {
     /** A link whose time is older than this is behind. */
-    private static final long BEHIND_MILLIS = 60_000;
+    static final long BEHIND_MILLIS = 60_000;
 
     private static final long RETRY_MILLIS = 500;
     private static final long TURN_MILLIS = 20;
@@ -149,10 +150,12 @@ public final class LinkLeader {
             why = "has fenced its topics for a reversal that is not finished";
         } else if (states.contains(LinkedTopic.State.STATE_HALTED)) {
             why = "has halted topics";
+        } else if (now.getMissingTopicsCount() > 0) {
+            why = "lacks some topics of its source";
         } else if (isCopying && node.time().millis() - Math.max(sinceMillis, now.getCopiedUntilMs()) > BEHIND_MILLIS) {
             why = "is more than a minute behind its source";
         } else if (now.getTopicsList().stream().anyMatch(LinkLeader::isWrittenAtSource)) {
-            why = "has promoted topics that still get records at the source";
+            why = "has promoted topics that have further records at the source, or still get them";
         }
         if (why.isEmpty()) {
             node.warnings().clear(subject());
@@ -168,7 +171,7 @@ public final class LinkLeader {
     private static boolean isWrittenAtSource(LinkedTopic topic) {
         return topic.getState() == LinkedTopic.State.STATE_PROMOTED
                 && topic.getPartitionsList().stream()
-                        .anyMatch(each -> each.getSourceNextOffset() > each.getNextOffset());
+                        .anyMatch(each -> each.getSourceNextOffset() > (topic.getForced() ? each.getRecordsEnd() : each.getNextOffset()));
     }
 
     private String subject() {
@@ -216,7 +219,20 @@ public final class LinkLeader {
     }
 
     void sync(Consumer<Result<Map<String, String>>> then) {
-        new TopicSync(node, source).run(link(), noting(status::onSynced, then));
+        new TopicSync(node, source).run(link(), noting(status::onSynced, result -> result.orRefuse(then, problems -> storeMissing(problems.keySet(), () -> then.accept(result)))));
+    }
+
+    /** The leader that forces a promotion may never have reached the source. */
+    private void storeMissing(Set<String> unsynced, Runnable then) {
+        Set<String> own = new TreeSet<>(topics().stream().map(StoredLinkedTopic::getTopic).toList());
+        List<String> missing = unsynced.stream().filter(topic -> !own.contains(topic)).limit(LinkTable.MAX_MISSING).toList();
+        if (isPromoted() || missing.equals(link().getMissingTopicsList())) {
+            then.run();
+            return;
+        }
+        ChangeLinksCommand.Builder command = ChangeLinksCommand.newBuilder();
+        command.getMissingBuilder().setLink(created.getName()).addAllTopics(missing);
+        node.metadata().changeLinks(new LinkChange(command.build()), noting(result -> {}, result -> then.run()));
     }
 
     void readSource(Consumer<Result<SourceState>> then) {

@@ -41,6 +41,7 @@ final class LinkStatus {
 
     private Optional<SourceState> source = Optional.empty();
     private Optional<String> sourceTrouble = Optional.empty();
+    private Optional<String> syncTrouble = Optional.empty();
     private List<String> problems = List.of();
     private List<String> groupTroubles = List.of();
     private List<String> awaited = List.of();
@@ -125,8 +126,9 @@ final class LinkStatus {
     }
 
     void onSynced(Result<Map<String, String>> result) {
+        syncTrouble = Optional.empty();
         result.ifOkOrElse(
-                left -> problems = List.copyOf(left.values()), refusal -> problems = List.of(refusal.message()));
+                left -> problems = List.copyOf(left.values()), refusal -> syncTrouble = Optional.of(refusal.message()));
     }
 
     void onCopies(Copies reported, List<StoredLinkedTopic> copied) {
@@ -203,6 +205,11 @@ final class LinkStatus {
             troubles.add("a reversal has fenced the topics; repeat its command to finish it");
         }
         sourceTrouble.ifPresent(troubles::add);
+        syncTrouble.ifPresent(troubles::add);
+        List<String> missing = node.registry().links().missingOf(link);
+        if (problems.isEmpty() && !missing.isEmpty()) {
+            troubles.add("these topics of the source are not created here: " + String.join(", ", missing));
+        }
         Stream.of(problems, groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
         List<StoredLinkedTopic> copied =
                 topics.stream().filter(LinkTable::isCopied).toList();
@@ -215,7 +222,7 @@ final class LinkStatus {
                 .setStandby(link.getStandby())
                 .setClusterId(node.settings().clusterId())
                 .setPromoted(link.getPromoted())
-                .setFenced(link.getFenced())
+                .setFenced(link.getFenced()).addAllMissingTopics(missing).setCopiedRevision(link.getCopiedRevision())
                 .setCopiedUntilMs(untilMillis)
                 .setOffsetsBehind(behind)
                 .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)

@@ -141,16 +141,23 @@ final class Promotion {
         List<StoredLinkedTopic> promoted = open.stream()
                 .map(topic -> decided(force.promoted(topic, obstacles), copies.isHalted(topic) || leader.isFenced()))
                 .toList();
-        risks = leader.isFenced()
-                ? List.of("a reversal has fenced this cluster, and the other one may have taken writes since;"
+        Stream<String> ofTopics = leader.isFenced()
+                ? Stream.of("a reversal has fenced this cluster, and the other one may have taken writes since;"
                         + " their records are missing here")
-                : Stream.concat(force.risks(open).stream(), leader.standby().risk().stream())
-                        .toList();
+                : Stream.concat(force.risks(open).stream(), leader.standby().risk().stream());
+        risks = Stream.concat(missingRisk().stream(), ofTopics).toList();
         if (!obstacles.isEmpty() || request.getDryRun()) {
             respond();
         } else {
             leader.advance(promoted, asked.isEmpty(), result -> result.orRefuse(answer, decided -> respond()));
         }
+    }
+
+    private Optional<String> missingRisk() {
+        List<String> missing = leader.node().registry().links().missingOf(leader.link());
+        return Optional.of("these topics are missing as a whole, and a new one with such a name begins at offset 0: " + String.join(", ", missing)
+                + (missing.size() < LinkTable.MAX_MISSING ? "" : ", and maybe more"))
+                .filter(any -> asked.isEmpty() && !missing.isEmpty());
     }
 
     private StoredLinkedTopic decided(StoredLinkedTopic.Builder topic, boolean mayDiffer) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
+import io.quorate.node.cluster.link.StandbyRule;
+import java.util.ArrayList;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -141,7 +143,9 @@ public final class Reversal {
         }
         if (own().isEmpty()) {
             theirs.values().forEach(this::checkReady);
+            checkPromotable();
         }
+        checkNoOtherStandby();
         if (!obstacles.isEmpty() || request.getDryRun()) {
             respond();
         } else if (own().filter(this::hasAllNames).isPresent()) {
@@ -159,6 +163,33 @@ public final class Reversal {
         } else if (topic.getState() == State.STATE_HALTED && !request.getAcceptDifferences()) {
             obstacles.add(
                     subject + "has halted; `quorate link describe` tells why, and --accept-differences accepts that");
+        }
+    }
+
+    private void checkPromotable() {
+        if (other.getMissingTopicsCount() > 0) {
+            obstacles.add("the link has not created topic \"" + other.getMissingTopics(0) + "\"; `quorate link describe` tells why");
+        }
+        boolean isBehind = node.time().millis() - other.getCopiedUntilMs() > LinkLeader.BEHIND_MILLIS;
+        if (isBehind && !other.getPromoted() && !request.getAcceptDifferences()) {
+            obstacles.add("the link is not known to be within a minute of its source; `quorate link describe` tells why,"
+                    + " and --accept-differences fences nevertheless");
+        }
+    }
+
+    private void checkNoOtherStandby() {
+        if (other.getStandby()) {
+            StandbyRule.copier(node.registry().links())
+                    .flatMap(any -> StandbyRule.whyNot(node.registry().links(), other.getName()))
+                    .ifPresent(refusal -> obstacles.add("at the source, " + refusal.message()));
+        }
+    }
+
+    /** Only after the fence, because a forced promotion has left two writers until then. */
+    private void checkUsersUnchanged() {
+        if (other.getStandby() && other.getCopiedRevision() != node.registry().access().revision() && !request.getAcceptDifferences()) {
+            obstacles.add("users or rules have changed at the source since their last copy, and the reversal would undo that;"
+                    + " repeat the changes from its audit log in the promoted cluster, and give --accept-differences");
         }
     }
 
@@ -201,6 +232,8 @@ public final class Reversal {
                         .flatMap(topic -> topic.getPartitionsList().stream())
                         .mapToLong(LinkedPartition::getNextOffset)
                         .reduce(0, Math::max));
+        checkUsersUnchanged();
+        List<UncopiedTopic> unsettled = new ArrayList<>();
         Set<UncopiedTopic> kept = new LinkedHashSet<>(request.getKeptList());
         for (StoredLinkedTopic topic : topics) {
             List<Copies.Copy> own = copies.of(topic);
@@ -209,7 +242,7 @@ public final class Reversal {
                     uncopied(topic, own, promoted).filter(found -> !found.getMayStay() || !kept.contains(found));
             Topic found = cluster.topics().get(topic.getTopic());
             if (uncopied.isPresent()) {
-                response.addUncopied(uncopied.get());
+                unsettled.add(uncopied.get());
             } else if (found == null) {
                 obstacles.add("the other cluster does not show topic \"" + topic.getTopic()
                         + "\"; allow the login to describe it");
@@ -222,14 +255,22 @@ public final class Reversal {
                 command.getResumeBuilder().addTopics(joined);
             }
         }
-        if (!obstacles.isEmpty() || response.getUncopiedCount() > 0) {
+        if (!obstacles.isEmpty()) {
             respond();
             return;
         }
-        takeGroups(() -> change(command, () -> {
-            response.setDone(true);
-            respond();
-        }));
+        // The groups come first, so that nothing delays the new copy of a topic that the operator deletes.
+        takeGroups(() -> {
+            if (unsettled.isEmpty()) {
+                change(command, () -> {
+                    response.setDone(true);
+                    respond();
+                });
+            } else {
+                response.addAllUncopied(unsettled);
+                respond();
+            }
+        });
     }
 
     /** Empty if the other cluster has all that this topic has. */

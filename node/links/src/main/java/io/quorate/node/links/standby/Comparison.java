@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.standby;
 
+import io.quorate.node.cluster.security.Token;
+import io.quorate.node.cluster.security.Rule;
+import java.util.stream.Collectors;
+import java.util.LinkedHashSet;
+import java.util.TreeSet;
+import java.util.Set;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -54,7 +60,7 @@ record Comparison(AccessCodec.Copy source, AccessState.Image here, AccessPlan pl
         return plan.steps().isEmpty() && here.copied().equals(source.history());
     }
 
-    /** Returns the local administrators that the source lacks, has disabled, or has deprived of their flag. */
+    /** Returns the local administrators that the source lacks, has disabled, or has deprived of their flag, a rule or a token. */
     List<String> unmatchedAdministrators() {
         Map<String, User> theirs = new TreeMap<>();
         source.image().users().forEach(user -> theirs.put(user.name(), user));
@@ -62,9 +68,32 @@ record Comparison(AccessCodec.Copy source, AccessState.Image here, AccessPlan pl
                 .filter(user -> user.enabled() && plan.localAdministrators().contains(user.name()))
                 .filter(user -> Optional.ofNullable(theirs.get(user.name()))
                         .filter(other -> other.enabled() && (other.administrator() || !user.administrator()))
+                        // An administrator of the same name that the source has created is another one.
+                        .filter(other -> !other.copied() || !hasMoreHere(user.name()))
                         .isEmpty())
                 .map(User::name)
                 .toList();
+    }
+
+    /** Passwords do not compare, because each cluster salts its own. */
+    private boolean hasMoreHere(String user) {
+        AccessState.Image there = source.image();
+        return !rulesOf(there, user, false).containsAll(rulesOf(here, user, false))
+                || !rulesOf(here, user, true).containsAll(rulesOf(there, user, true))
+                || !tokensOf(there, user).containsAll(tokensOf(here, user));
+    }
+
+    private static Set<Rule> rulesOf(AccessState.Image image, String user, boolean deny) {
+        return image.rules().stream()
+                .filter(rule -> rule.principal().equals(user) && rule.deny() == deny)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    private static Set<String> tokensOf(AccessState.Image image, String user) {
+        return image.tokens().stream()
+                .filter(token -> token.user().equals(user))
+                .map(Token::id)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** The mode does not follow, because that could shut out the clients or a listener of this cluster. */

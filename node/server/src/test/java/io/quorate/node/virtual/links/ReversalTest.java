@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
+import io.quorate.node.virtual.SecuredCluster;
 import static io.quorate.node.virtual.links.TwoRegions.ORDERS;
 import static io.quorate.node.virtual.links.TwoRegions.TABLE;
 import static io.quorate.node.virtual.links.TwoRegions.append;
@@ -155,10 +156,68 @@ class ReversalTest {
     }
 
     @Test
+    @DisplayName("fences nothing while the link is far behind")
+    void behind() {
+        regions.isCut = true;
+        regions.run(61_000);
+        LinkDescription stale = west.describe();
+        regions.isCut = false;
+
+        assertHas(regions.reverse(west).askSource(stale).value().toString(), "within a minute");
+        assertEquals(1, append(east, ORDERS, "b"));
+    }
+
+    @Test
+    @DisplayName("fences nothing while the link lacks a topic, which a new leader names without the source")
+    void missingTopic() {
+        west.cluster.topic("taken");
+        east.cluster.topic("taken");
+        west.awaitTrouble("has a topic of that name");
+        west.cluster.await("the warning", () -> warningsOf(west).contains("lacks some topics"));
+
+        assertHas(regions.reverse(west).askSource(west.describe()).value().toString(), "has not created topic");
+        assertEquals(1, append(east, ORDERS, "b"));
+
+        regions.isCut = true;
+        west.cluster.metadataLeader().crash();
+        west.awaitTrouble("are not created here: taken");
+        assertHas(risksOf(west), "begins at offset 0: taken");
+    }
+
+    @Test
+    @DisplayName("that is given up by force names the topic that it has deleted for a new copy")
+    void deletedAndGivenUp() {
+        split(0);
+        fenceEast();
+        assertHas(east.delete().refusal().message(), "may have records that no other cluster has");
+        east.cluster.delete("table");
+
+        assertHas(risksOf(east), "begins at offset 0: table");
+    }
+
+    @Test
+    @DisplayName("is asked for in the cluster's status when the source of a forced promotion has further records")
+    void twoWriters() {
+        split(0);
+
+        west.cluster.await("the warning", () -> warningsOf(west).contains("have further records at the source"));
+        regions.reverse(west).finish();
+        west.cluster.await("the end of the warning", () -> !warningsOf(west).contains("link"));
+    }
+
+    private static String warningsOf(LinkedCluster side) {
+        return side.cluster.metadataLeader().api().view().warnings().toString();
+    }
+
+    private static String risksOf(LinkedCluster side) {
+        return side.tryPromotion(request -> request.setForce(true).setDryRun(true)).value().getRisksList().toString();
+    }
+
+    @Test
     @DisplayName("lets users and rules follow only after the fence has ended")
     void standby() {
         UnaryOperator<LinkDescription> asStandby =
-                link -> link.toBuilder().setStandby(true).build();
+                link -> link.toBuilder().setStandby(true).setCopiedRevision(SecuredCluster.security(east.cluster.metadataLeader()).state().revision()).build();
         regions.reverse(west).askSource(asStandby.apply(west.describe())).value();
         assertFalse(east.describe().getStandby());
         fenceEast();

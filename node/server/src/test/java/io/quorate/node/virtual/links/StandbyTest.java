@@ -249,13 +249,7 @@ class StandbyTest {
     @DisplayName(
             "brings the revocations after a forced promotion back to the old side, and names its administrators among them")
     void reversal() {
-        TwoRegions regions = new TwoRegions();
-        Stream.of(administrator("root"), administrator("boss"), user("ada"))
-                .forEach(change ->
-                        SecuredCluster.change(regions.east.cluster, change).value());
-        assertTrue(
-                regions.west.create(request -> request.setStandby(true)).value().getCreated());
-        regions.awaitCopied(regions.west);
+        TwoRegions regions = standbyWith(administrator("root"), administrator("boss"), user("ada"));
         regions.isCut = true;
         String risks = regions.west
                 .tryPromotion(request -> request.setForce(true).setDryRun(true))
@@ -275,6 +269,40 @@ class StandbyTest {
         assertEquals(List.of("bob", "boss", "root"), namesIn(regions.east.cluster));
         assertEquals(List.of("bob", "root"), namesIn(regions.west.cluster));
         regions.east.awaitTrouble("lacks them: boss;");
+    }
+
+    private static TwoRegions standbyWith(AccessChange... users) {
+        TwoRegions regions = new TwoRegions();
+        Stream.of(users).forEach(change -> SecuredCluster.change(regions.east.cluster, change).value());
+        assertTrue(regions.west.create(request -> request.setStandby(true)).value().getCreated());
+        regions.awaitCopied(regions.west);
+        return regions;
+    }
+
+    @Test
+    @DisplayName("is not reversed unasked if the old side has revoked a user since the last copy")
+    void revokedAtOldSide() {
+        TwoRegions regions = standbyWith(administrator("root"), user("eve"));
+        regions.west.promote(request -> request.setForce(true));
+        SecuredCluster.change(regions.east.cluster, new AccessChange.DeleteUser("eve")).value();
+
+        TwoRegions.Command command = regions.reverse(regions.west);
+
+        assertFalse(command.finishes(20));
+        assertTrue(command.reasons.contains("the reversal would undo that"), command.reasons);
+        assertEquals(List.of("root"), namesIn(regions.east.cluster));
+    }
+
+    @Test
+    @DisplayName("names an administrator of the old side whose token the new side has revoked")
+    void revokedToken() {
+        TwoRegions regions = standbyWith(administrator("root"), administrator("boss"), token("t", "boss", 1, Long.MAX_VALUE));
+        regions.west.promote(request -> request.setForce(true));
+        SecuredCluster.change(regions.west.cluster, new AccessChange.RevokeToken("t")).value();
+
+        regions.reverse(regions.west).finish();
+
+        assertTrue(regions.east.awaitTrouble("lacks them: boss;").getStandby());
     }
 
     @Test
