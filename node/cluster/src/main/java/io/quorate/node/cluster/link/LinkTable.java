@@ -188,7 +188,9 @@ public final class LinkTable {
                 .clearFinishedTopics()
                 .clearPromoted()
                 .clearReservedTopics()
-                .clearHighestOffset().clearMissingTopics().clearCopiedRevision()
+                .clearHighestOffset()
+                .clearMissingTopics()
+                .clearCopiedRevision()
                 .build();
     }
 
@@ -201,21 +203,30 @@ public final class LinkTable {
     }
 
     private Optional<Refusal> noteMissing(ChangeLinksCommand.Missing missing) {
-        links.computeIfPresent(missing.getLink(), (name, link) -> link.toBuilder().clearMissingTopics().addAllMissingTopics(missing.getTopicsList()).build());
+        links.computeIfPresent(missing.getLink(), (name, link) -> link.toBuilder()
+                .clearMissingTopics()
+                .addAllMissingTopics(missing.getTopicsList())
+                .build());
         return Optional.empty();
     }
 
     public void noteCopiedRevision(String link, long revision) {
-        links.computeIfPresent(link, (name, known) -> known.toBuilder().setCopiedRevision(revision).build());
+        links.computeIfPresent(
+                link,
+                (name, known) -> known.toBuilder().setCopiedRevision(revision).build());
     }
 
     /** Returns the topics that the link could not create, and those that a reversal has deleted for a new copy. */
     public List<String> missingOf(StoredLink link) {
-        return (link.getFenced() ? link.getReservedTopicsList() : link.getMissingTopicsList()).stream()
-                .filter(name -> !link.getPromoted() && !link.getFinishedTopicsList().contains(name))
-                .filter(name -> topic(name).filter(found -> found.getLink().equals(link.getName())).isEmpty())
-                .limit(MAX_MISSING)
-                .toList();
+        return (link.getFenced() ? link.getReservedTopicsList() : link.getMissingTopicsList())
+                .stream()
+                        .filter(name -> !link.getPromoted()
+                                && !link.getFinishedTopicsList().contains(name))
+                        .filter(name -> topic(name)
+                                .filter(found -> found.getLink().equals(link.getName()))
+                                .isEmpty())
+                        .limit(MAX_MISSING)
+                        .toList();
     }
 
     private Optional<Refusal> delete(String name) {
@@ -227,8 +238,9 @@ public final class LinkTable {
                 .filter(this::isLinked)
                 .toList();
         if (!unfinished.isEmpty() && Objects.requireNonNull(links.get(name)).getFenced()) {
-            return refused("a reversal has fenced the topics of link \"" + name + "\", which may have records that no other"
-                    + " cluster has; finish the reversal, or force the promotion here if the other cluster is lost");
+            return refused(
+                    "a reversal has fenced the topics of link \"" + name + "\", which may have records that no other"
+                            + " cluster has; finish the reversal, or force the promotion here if the other cluster is lost");
         }
         if (!unfinished.isEmpty()) {
             return refused(
@@ -321,7 +333,8 @@ public final class LinkTable {
                 link.getName(),
                 link.toBuilder()
                         .clearFenced()
-                        .addAllMissingTopics(missingOf(link)).setStandby(resume.getStandby())
+                        .addAllMissingTopics(missingOf(link))
+                        .setStandby(resume.getStandby())
                         .setHighestOffset(resume.getHighestOffset())
                         .build());
         resume.getTopicsList()

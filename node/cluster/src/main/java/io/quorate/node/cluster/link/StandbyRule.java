@@ -30,7 +30,8 @@ public final class StandbyRule {
      */
     public static StoredLink restored(StoredLink link, LinkTable newest) {
         return link.toBuilder()
-                .setStandby(link.getStandby() && (link.getPromoted() || copier(newest).equals(Optional.of(link.getName()))))
+                .setStandby(link.getStandby()
+                        && (link.getPromoted() || copier(newest).equals(Optional.of(link.getName()))))
                 .build();
     }
 

@@ -357,7 +357,9 @@ public final class MetadataStateMachine implements StateMachine {
                 queues.all().stream()
                         .map(queue -> queue.keeping(names::contains))
                         .toList(),
-                links.all().stream().map(link -> StandbyRule.restored(link, users.links)).toList(),
+                links.all().stream()
+                        .map(link -> StandbyRule.restored(link, users.links))
+                        .toList(),
                 links.topicsNamed(names::contains));
     }
 

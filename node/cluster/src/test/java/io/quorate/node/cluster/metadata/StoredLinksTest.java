@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import io.quorate.raft.log.Payload;
-import io.quorate.raft.log.GroupSnapshot;
-import io.quorate.raft.log.EntryId;
-import io.quorate.internal.v1.StoredArchive;
-import io.quorate.node.cluster.link.StandbyRule;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Optional;
-import java.util.List;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.quorate.internal.v1.ChangeLinksCommand;
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.cluster.link.StandbyRule;
+import io.quorate.raft.log.EntryId;
+import io.quorate.raft.log.GroupSnapshot;
+import io.quorate.raft.log.Payload;
 import io.quorate.v1.LinkSelection;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("Links in the registry")
 class StoredLinksTest {
@@ -54,7 +54,9 @@ class StoredLinksTest {
                         .setStandby(true)
                         .setFenced(true)
                         .addReservedTopics("r")
-                        .setHighestOffset(9).addMissingTopics("m").setCopiedRevision(3));
+                        .setHighestOffset(9)
+                        .addMissingTopics("m")
+                        .setCopiedRevision(3));
     }
 
     @Test
@@ -85,12 +87,16 @@ class StoredLinksTest {
                         .addSourceEnds(12)
                         .setForced(true)
                         .setMayDiffer(true)
-                        .addRecordsEnds(6).addPartners(StoredLinkedTopic.Partners.newBuilder().addGroupIds(5)));
+                        .addRecordsEnds(6)
+                        .addPartners(StoredLinkedTopic.Partners.newBuilder().addGroupIds(5)));
     }
 
     private static MetadataStateMachine withStandby() {
         MetadataStateMachine registry = new MetadataStateMachine((id, outcome) -> {});
-        registry.links().apply(ChangeLinksCommand.newBuilder().setCreate(StoredLink.newBuilder().setName("l").setStandby(true)).build());
+        registry.links()
+                .apply(ChangeLinksCommand.newBuilder()
+                        .setCreate(StoredLink.newBuilder().setName("l").setStandby(true))
+                        .build());
         return registry;
     }
 
@@ -100,7 +106,10 @@ class StoredLinksTest {
     void restored(boolean isPromoted) {
         MetadataStateMachine newest = withStandby();
         if (isPromoted) {
-            newest.links().apply(ChangeLinksCommand.newBuilder().setAdvance(ChangeLinksCommand.Topics.newBuilder().setPromotedLink("l")).build());
+            newest.links()
+                    .apply(ChangeLinksCommand.newBuilder()
+                            .setAdvance(ChangeLinksCommand.Topics.newBuilder().setPromotedLink("l"))
+                            .build());
         }
         Payload state = withStandby().restoredAs(List.of(), newest, newest, StoredArchive.Source.getDefaultInstance());
 
@@ -124,7 +133,12 @@ class StoredLinksTest {
                         .setAdvance(ChangeLinksCommand.Topics.newBuilder()
                                 .addTopics(topic)
                                 .setPromotedLink("l")));
-        assertBytes("3206" + "0a016c" + "120174", ChangeLinksCommand.newBuilder().setMissing(ChangeLinksCommand.Missing.newBuilder().setLink("l").addTopics("t")));
+        assertBytes(
+                "3206" + "0a016c" + "120174",
+                ChangeLinksCommand.newBuilder()
+                        .setMissing(ChangeLinksCommand.Missing.newBuilder()
+                                .setLink("l")
+                                .addTopics("t")));
         assertBytes("22030a016c", ChangeLinksCommand.newBuilder().setFence(link));
         assertBytes(
                 "2a0c" + "0a016c" + "1001" + "1a030a0174" + "2009",

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import java.util.TreeSet;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -27,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -171,7 +171,8 @@ public final class LinkLeader {
     private static boolean isWrittenAtSource(LinkedTopic topic) {
         return topic.getState() == LinkedTopic.State.STATE_PROMOTED
                 && topic.getPartitionsList().stream()
-                        .anyMatch(each -> each.getSourceNextOffset() > (topic.getForced() ? each.getRecordsEnd() : each.getNextOffset()));
+                        .anyMatch(each -> each.getSourceNextOffset()
+                                > (topic.getForced() ? each.getRecordsEnd() : each.getNextOffset()));
     }
 
     private String subject() {
@@ -219,13 +220,23 @@ public final class LinkLeader {
     }
 
     void sync(Consumer<Result<Map<String, String>>> then) {
-        new TopicSync(node, source).run(link(), noting(status::onSynced, result -> result.orRefuse(then, problems -> storeMissing(problems.keySet(), () -> then.accept(result)))));
+        new TopicSync(node, source)
+                .run(
+                        link(),
+                        noting(
+                                status::onSynced,
+                                result -> result.orRefuse(
+                                        then, problems -> storeMissing(problems.keySet(), () -> then.accept(result)))));
     }
 
     /** The leader that forces a promotion may never have reached the source. */
     private void storeMissing(Set<String> unsynced, Runnable then) {
-        Set<String> own = new TreeSet<>(topics().stream().map(StoredLinkedTopic::getTopic).toList());
-        List<String> missing = unsynced.stream().filter(topic -> !own.contains(topic)).limit(LinkTable.MAX_MISSING).toList();
+        Set<String> own =
+                new TreeSet<>(topics().stream().map(StoredLinkedTopic::getTopic).toList());
+        List<String> missing = unsynced.stream()
+                .filter(topic -> !own.contains(topic))
+                .limit(LinkTable.MAX_MISSING)
+                .toList();
         if (isPromoted() || missing.equals(link().getMissingTopicsList())) {
             then.run();
             return;

@@ -155,8 +155,9 @@ final class Promotion {
 
     private Optional<String> missingRisk() {
         List<String> missing = leader.node().registry().links().missingOf(leader.link());
-        return Optional.of("these topics are missing as a whole, and a new one with such a name begins at offset 0: " + String.join(", ", missing)
-                + (missing.size() < LinkTable.MAX_MISSING ? "" : ", and maybe more"))
+        return Optional.of("these topics are missing as a whole, and a new one with such a name begins at offset 0: "
+                        + String.join(", ", missing)
+                        + (missing.size() < LinkTable.MAX_MISSING ? "" : ", and maybe more"))
                 .filter(any -> asked.isEmpty() && !missing.isEmpty());
     }
 

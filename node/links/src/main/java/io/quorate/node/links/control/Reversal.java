@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.control;
 
-import io.quorate.node.cluster.link.StandbyRule;
-import java.util.ArrayList;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
@@ -10,6 +8,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.link.StandbyRule;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.groups.api.CopiedOffsets;
 import io.quorate.node.links.source.Source;
@@ -23,6 +22,7 @@ import io.quorate.v1.LinkedTopic.State;
 import io.quorate.v1.ReverseLinkRequest;
 import io.quorate.v1.ReverseLinkResponse;
 import io.quorate.v1.UncopiedTopic;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -168,12 +168,14 @@ public final class Reversal {
 
     private void checkPromotable() {
         if (other.getMissingTopicsCount() > 0) {
-            obstacles.add("the link has not created topic \"" + other.getMissingTopics(0) + "\"; `quorate link describe` tells why");
+            obstacles.add("the link has not created topic \"" + other.getMissingTopics(0)
+                    + "\"; `quorate link describe` tells why");
         }
         boolean isBehind = node.time().millis() - other.getCopiedUntilMs() > LinkLeader.BEHIND_MILLIS;
         if (isBehind && !other.getPromoted() && !request.getAcceptDifferences()) {
-            obstacles.add("the link is not known to be within a minute of its source; `quorate link describe` tells why,"
-                    + " and --accept-differences fences nevertheless");
+            obstacles.add(
+                    "the link is not known to be within a minute of its source; `quorate link describe` tells why,"
+                            + " and --accept-differences fences nevertheless");
         }
     }
 
@@ -187,9 +189,12 @@ public final class Reversal {
 
     /** Only after the fence, because a forced promotion has left two writers until then. */
     private void checkUsersUnchanged() {
-        if (other.getStandby() && other.getCopiedRevision() != node.registry().access().revision() && !request.getAcceptDifferences()) {
-            obstacles.add("users or rules have changed at the source since their last copy, and the reversal would undo that;"
-                    + " repeat the changes from its audit log in the promoted cluster, and give --accept-differences");
+        if (other.getStandby()
+                && other.getCopiedRevision() != node.registry().access().revision()
+                && !request.getAcceptDifferences()) {
+            obstacles.add(
+                    "users or rules have changed at the source since their last copy, and the reversal would undo that;"
+                            + " repeat the changes from its audit log in the promoted cluster, and give --accept-differences");
         }
     }
 

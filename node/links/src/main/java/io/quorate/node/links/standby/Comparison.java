@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.standby;
 
-import io.quorate.node.cluster.security.Token;
-import io.quorate.node.cluster.security.Rule;
-import java.util.stream.Collectors;
-import java.util.LinkedHashSet;
-import java.util.TreeSet;
-import java.util.Set;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.security.AccessCodec;
 import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.cluster.security.Rule;
+import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.raft.log.Payload;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** The users and rules of both sides at one moment, and the plan that makes them equal. */
 record Comparison(AccessCodec.Copy source, AccessState.Image here, AccessPlan plan) {

@@ -116,7 +116,8 @@ public final class Standby {
                 .filter(names -> !names.isEmpty())
                 .ifPresent(names ->
                         amended.addTroubles("these administrators stay as this cluster's own, but the source has"
-                                + " revoked them, one of their rules or tokens, or lacks them: " + StandbyCheck.some(names)
+                                + " revoked them, one of their rules or tokens, or lacks them: "
+                                + StandbyCheck.some(names)
                                 + "; revoke them here, or create them there"));
         return amended.build();
     }

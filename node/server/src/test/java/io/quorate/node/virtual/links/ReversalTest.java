@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import io.quorate.node.virtual.SecuredCluster;
 import static io.quorate.node.virtual.links.TwoRegions.ORDERS;
 import static io.quorate.node.virtual.links.TwoRegions.TABLE;
 import static io.quorate.node.virtual.links.TwoRegions.append;
@@ -14,6 +13,7 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.virtual.SecuredCluster;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
@@ -210,14 +210,21 @@ class ReversalTest {
     }
 
     private static String risksOf(LinkedCluster side) {
-        return side.tryPromotion(request -> request.setForce(true).setDryRun(true)).value().getRisksList().toString();
+        return side.tryPromotion(request -> request.setForce(true).setDryRun(true))
+                .value()
+                .getRisksList()
+                .toString();
     }
 
     @Test
     @DisplayName("lets users and rules follow only after the fence has ended")
     void standby() {
-        UnaryOperator<LinkDescription> asStandby =
-                link -> link.toBuilder().setStandby(true).setCopiedRevision(SecuredCluster.security(east.cluster.metadataLeader()).state().revision()).build();
+        UnaryOperator<LinkDescription> asStandby = link -> link.toBuilder()
+                .setStandby(true)
+                .setCopiedRevision(SecuredCluster.security(east.cluster.metadataLeader())
+                        .state()
+                        .revision())
+                .build();
         regions.reverse(west).askSource(asStandby.apply(west.describe())).value();
         assertFalse(east.describe().getStandby());
         fenceEast();

@@ -273,8 +273,10 @@ class StandbyTest {
 
     private static TwoRegions standbyWith(AccessChange... users) {
         TwoRegions regions = new TwoRegions();
-        Stream.of(users).forEach(change -> SecuredCluster.change(regions.east.cluster, change).value());
-        assertTrue(regions.west.create(request -> request.setStandby(true)).value().getCreated());
+        Stream.of(users).forEach(change -> SecuredCluster.change(regions.east.cluster, change)
+                .value());
+        assertTrue(
+                regions.west.create(request -> request.setStandby(true)).value().getCreated());
         regions.awaitCopied(regions.west);
         return regions;
     }
@@ -284,7 +286,8 @@ class StandbyTest {
     void revokedAtOldSide() {
         TwoRegions regions = standbyWith(administrator("root"), user("eve"));
         regions.west.promote(request -> request.setForce(true));
-        SecuredCluster.change(regions.east.cluster, new AccessChange.DeleteUser("eve")).value();
+        SecuredCluster.change(regions.east.cluster, new AccessChange.DeleteUser("eve"))
+                .value();
 
         TwoRegions.Command command = regions.reverse(regions.west);
 
@@ -296,9 +299,11 @@ class StandbyTest {
     @Test
     @DisplayName("names an administrator of the old side whose token the new side has revoked")
     void revokedToken() {
-        TwoRegions regions = standbyWith(administrator("root"), administrator("boss"), token("t", "boss", 1, Long.MAX_VALUE));
+        TwoRegions regions =
+                standbyWith(administrator("root"), administrator("boss"), token("t", "boss", 1, Long.MAX_VALUE));
         regions.west.promote(request -> request.setForce(true));
-        SecuredCluster.change(regions.west.cluster, new AccessChange.RevokeToken("t")).value();
+        SecuredCluster.change(regions.west.cluster, new AccessChange.RevokeToken("t"))
+                .value();
 
         regions.reverse(regions.west).finish();
 
