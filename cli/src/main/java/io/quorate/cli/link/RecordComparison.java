@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.cli.link;
 
+import io.quorate.cli.base.Confirmation;
+import io.quorate.client.link.ReversalStatus.Range;
 import io.quorate.node.links.proof.PartitionRecords;
 import io.quorate.node.links.proof.PartitionRecords.Cursor;
 import io.quorate.node.links.proof.PartitionRecords.Entry;
@@ -60,6 +62,7 @@ final class RecordComparison {
     private final PartitionRecords source;
     private final PartitionRecords copy;
     private final boolean compacted;
+    private final List<Range> kept;
     private final int maxSuspects;
     private final Listener listener;
     private final Map<RecordHash, Suspect> suspects = new HashMap<>();
@@ -74,11 +77,21 @@ final class RecordComparison {
     private boolean hasUndecided;
     private OptionalLong promotedAt = OptionalLong.empty();
 
+    /** The records of one side in {@link #kept}. */
+    private long passed;
+
+    /** @param kept where a reversal has left records on one side only */
     RecordComparison(
-            PartitionRecords source, PartitionRecords copy, boolean compacted, int maxSuspects, Listener listener) {
+            PartitionRecords source,
+            PartitionRecords copy,
+            boolean compacted,
+            List<Range> kept,
+            int maxSuspects,
+            Listener listener) {
         this.source = source;
         this.copy = copy;
         this.compacted = compacted;
+        this.kept = kept;
         this.maxSuspects = maxSuspects;
         this.listener = listener;
     }
@@ -104,6 +117,10 @@ final class RecordComparison {
                             offset, "the source has records from here on, and the copy begins at offset " + copyStart));
         }
         compareUpTo(until);
+        if (passed > 0) {
+            listener.onNote("only one side has " + Confirmation.count(passed, "record")
+                    + " that a reversal has kept in the hole of a forced promotion");
+        }
         if (compacted && !hasDifference) {
             isSecondRead = true;
             compareUpTo(holesUntil);
@@ -220,7 +237,10 @@ final class RecordComparison {
         passHole(record.offset());
         position++;
         ByteBuffer key = record.key();
-        if (compacted && key != null) {
+        if (kept.stream()
+                .anyMatch(range -> range.fromOffset() <= record.offset() && record.offset() < range.nextOffset())) {
+            passed++;
+        } else if (compacted && key != null) {
             suspects.put(RecordHash.of(key), new Suspect(record.offset(), atSource, record.value() == null));
         } else {
             onDifference(record.offset(), "only " + nameOf(atSource) + " has this record");

@@ -8,6 +8,7 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.link.LinkInfo;
+import io.quorate.client.link.ReversalStatus.Range;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSetting.TimestampType;
 import io.quorate.node.api.TopicSettings;
@@ -162,10 +163,16 @@ final class Verification {
         findings.topics++;
         for (int number = 0; number < Math.min(original.partitions(), subject.ends.size()); number++) {
             Partition partition = new Partition(name, number);
+            List<Range> kept = number < linked.partitions().size()
+                    ? linked.partitions().get(number).kept()
+                    : List.of();
             attempt(
                     partition.toString(),
                     () -> compareRecords(
-                            subject, new CopiedPartition(client, partition, showsAppendTime, timeout), compacted));
+                            subject,
+                            new CopiedPartition(client, partition, showsAppendTime, timeout),
+                            compacted,
+                            kept));
         }
     }
 
@@ -194,7 +201,8 @@ final class Verification {
         }
     }
 
-    private void compareRecords(Subject subject, CopiedPartition copy, boolean compacted) throws IOException {
+    private void compareRecords(Subject subject, CopiedPartition copy, boolean compacted, List<Range> kept)
+            throws IOException {
         Partition partition = copy.partition();
         long end = subject.ends.get(partition.number());
         RecordComparison.Listener listener = new RecordComparison.Listener() {
@@ -229,7 +237,8 @@ final class Verification {
             }
         };
         long start = subject.promoted ? 0 : subject.starts.get(partition.number());
-        long sourceEnd = new RecordComparison(source.records(partition), copy, compacted, RecordHash.MAX_KEPT, listener)
+        long sourceEnd = new RecordComparison(
+                        source.records(partition), copy, compacted, kept, RecordHash.MAX_KEPT, listener)
                 .compare(start, end, subject.promoted);
         subject.settled &= subject.promoted || sourceEnd == end;
         findings.partitions++;

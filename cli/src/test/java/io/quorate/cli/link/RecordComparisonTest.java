@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.link.ReversalStatus.Range;
 import io.quorate.node.links.proof.PartitionRecords;
 import io.quorate.node.links.proof.PartitionRecords.Entry;
 import io.quorate.node.links.proof.PartitionRecords.Header;
@@ -75,6 +76,25 @@ class RecordComparisonTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"MISSING", "EXTRA", "VALUE"})
+    @DisplayName("passes a record of one side where a reversal has kept it, and no other difference")
+    void kept(Fault fault) throws IOException {
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Trial inside = new Trial(seed, fault);
+            long at = inside.expected.iterator().next();
+            inside.kept = List.of(new Range(at, at + 1));
+            Trial beside = new Trial(seed, fault);
+            beside.kept = List.of(new Range(at - 1, at), new Range(at + 1, at + 2));
+
+            assertEquals(
+                    fault == Fault.VALUE ? Set.of(at) : Set.of(),
+                    inside.compare().keySet(),
+                    "seed " + seed);
+            assertEquals(Set.of(at), beside.compare().keySet(), "seed " + seed);
+        }
+    }
+
     @Test
     @DisplayName("finds a missed tombstone that expires at the source during any read")
     void expiringTombstone() throws IOException {
@@ -127,6 +147,7 @@ class RecordComparisonTest {
         /** One in so many steps of the comparison lets the logs move. */
         final int calm;
 
+        List<Range> kept = List.of();
         long until;
         long trimLimit = Long.MAX_VALUE;
         int readsLeft = Integer.MAX_VALUE;
@@ -286,7 +307,7 @@ class RecordComparisonTest {
 
         Map<Long, String> compare() throws IOException {
             int maxSuspects = random.nextBoolean() ? 1 + random.nextInt(4) : 1_000;
-            new RecordComparison(source, copy, compacted, maxSuspects, this).compare(copy.start, until, promoted);
+            new RecordComparison(source, copy, compacted, kept, maxSuspects, this).compare(copy.start, until, promoted);
             return differences;
         }
 

@@ -124,8 +124,8 @@ class TwoClustersTest {
     }
 
     private static List<String> verify(String topic, LinkInfo.State state, long promotedAt, Runnable pause) {
-        var linked =
-                new LinkInfo.Topic(topic, state, List.of(new LinkInfo.Partition(promotedAt, OptionalLong.empty())));
+        var linked = new LinkInfo.Topic(
+                topic, state, List.of(new LinkInfo.Partition(promotedAt, OptionalLong.empty(), List.of())));
         var link = new LinkInfo(
                 "old", "verbs", LinkConfig.NONE, Optional.empty(), List.of(), 0, Optional.empty(), 0, List.of(linked));
         return new Verification(here, source, PATIENCE, pause)

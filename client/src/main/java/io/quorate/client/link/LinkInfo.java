@@ -61,10 +61,12 @@ public final class LinkInfo {
     public static final class Partition {
         private final long nextOffset;
         private final OptionalLong sourceNextOffset;
+        private final List<ReversalStatus.Range> kept;
 
-        public Partition(long nextOffset, OptionalLong sourceNextOffset) {
+        public Partition(long nextOffset, OptionalLong sourceNextOffset, List<ReversalStatus.Range> kept) {
             this.nextOffset = nextOffset;
             this.sourceNextOffset = sourceNextOffset;
+            this.kept = List.copyOf(kept);
         }
 
         /** The end of the copy. From the promotion on, it is the first offset that applications write here. */
@@ -75,6 +77,11 @@ public final class LinkInfo {
         /** The end at the source; empty if unknown. */
         public OptionalLong sourceNextOffset() {
             return sourceNextOffset;
+        }
+
+        /** Where reversals have {@linkplain Reversal#withKept kept} uncopied records. Only one cluster may have those. */
+        public List<ReversalStatus.Range> kept() {
+            return kept;
         }
     }
 

@@ -176,12 +176,13 @@ public final class LinkCalls implements Links {
 
     private static ReversalStatus.Uncopied uncopied(UncopiedTopic topic) {
         return new ReversalStatus.Uncopied(
-                topic.getName(),
-                topic.getGroupId(),
-                topic.getMayStay(),
-                topic.getPartitionsList().stream()
-                        .map(range -> new ReversalStatus.Range(range.getFromOffset(), range.getNextOffset()))
-                        .toList());
+                topic.getName(), topic.getGroupId(), topic.getMayStay(), ranges(topic.getPartitionsList()));
+    }
+
+    private static List<ReversalStatus.Range> ranges(List<UncopiedTopic.Range> ranges) {
+        return ranges.stream()
+                .map(range -> new ReversalStatus.Range(range.getFromOffset(), range.getNextOffset()))
+                .toList();
     }
 
     private static UncopiedTopic message(ReversalStatus.Uncopied topic) {
@@ -243,7 +244,8 @@ public final class LinkCalls implements Links {
                                 ends.getNextOffset(),
                                 ends.getSourceNextOffset() < 0
                                         ? OptionalLong.empty()
-                                        : OptionalLong.of(ends.getSourceNextOffset())))
+                                        : OptionalLong.of(ends.getSourceNextOffset()),
+                                ranges(ends.getKeptList())))
                         .toList());
     }
 }

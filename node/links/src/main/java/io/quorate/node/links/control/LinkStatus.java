@@ -11,6 +11,7 @@ import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.UncopiedTopic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -233,9 +234,12 @@ final class LinkStatus {
             long sourceEnd =
                     endsOf(copy).filter(any -> isKnown).map(Ends::highWatermark).orElse(-1L);
             int number = copy.partition().number();
+            List<UncopiedTopic.Range> kept =
+                    number < topic.getJoinsCount() ? topic.getJoins(number).getKeptList() : List.of();
             if (LinkTable.isCopied(topic)) {
                 described
                         .addPartitionsBuilder()
+                        .addAllKept(kept)
                         .setNextOffset(copy.nextOffset())
                         .setSourceNextOffset(sourceEnd);
                 troubleOf(copy).ifPresent(why -> troubles.add(copy.partition(), why));
@@ -246,6 +250,7 @@ final class LinkStatus {
                 long recordsEnd = number < topic.getRecordsEndsCount() ? topic.getRecordsEnds(number) : 0;
                 described
                         .addPartitionsBuilder()
+                        .addAllKept(kept)
                         .setNextOffset(topic.getEndOffsets(number))
                         .setRecordsEnd(recordsEnd)
                         .setSourceNextOffset(sourceEnd);

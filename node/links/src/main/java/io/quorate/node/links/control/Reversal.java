@@ -205,10 +205,9 @@ public final class Reversal {
         for (StoredLinkedTopic topic : topics) {
             List<Copies.Copy> own = copies.of(topic);
             LinkedTopic promoted = theirs.getOrDefault(topic.getTopic(), LinkedTopic.getDefaultInstance());
-            Optional<UncopiedTopic> uncopied =
-                    uncopied(topic, own, promoted).filter(found -> !found.getMayStay() || !kept.contains(found));
+            Optional<UncopiedTopic> uncopied = uncopied(topic, own, promoted);
             Topic found = cluster.topics().get(topic.getTopic());
-            if (uncopied.isPresent()) {
+            if (uncopied.isPresent() && !(uncopied.get().getMayStay() && kept.contains(uncopied.get()))) {
                 response.addUncopied(uncopied.get());
             } else if (found == null) {
                 obstacles.add("the other cluster does not show topic \"" + topic.getTopic()
@@ -218,7 +217,9 @@ public final class Reversal {
                         topic.toBuilder().setSourceTopicId(found.id()).setCompleteMs(promoted.getPromotedMs());
                 promoted.getPartitionsList().forEach(ends -> joined.addJoinsBuilder()
                         .setRecordsEnd(ends.getRecordsEnd())
-                        .setNextOffset(ends.getNextOffset()));
+                        .setNextOffset(ends.getNextOffset())
+                        .addAllKept(ends.getKeptList()));
+                uncopied.ifPresent(staying -> noteKept(staying, joined));
                 command.getResumeBuilder().addTopics(joined);
             }
         }
@@ -230,6 +231,15 @@ public final class Reversal {
             response.setDone(true);
             respond();
         }));
+    }
+
+    private static void noteKept(UncopiedTopic staying, StoredLinkedTopic.Builder joined) {
+        for (int number = 0; number < staying.getPartitionsCount(); number++) {
+            UncopiedTopic.Range range = staying.getPartitions(number);
+            if (range.getFromOffset() < range.getNextOffset()) {
+                joined.getJoinsBuilder(number).addKept(range);
+            }
+        }
     }
 
     /** Empty if the other cluster has all that this topic has. */
