@@ -5,12 +5,14 @@ import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.internal.v1.WaitingQueue;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.UnreadableLogException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -174,6 +176,7 @@ public final class LinkTable {
                 .clearPromoted()
                 .clearReservedTopics()
                 .clearHighestOffset()
+                .clearWaitingQueues()
                 .build();
     }
 
@@ -240,17 +243,16 @@ public final class LinkTable {
         }
         Set<String> names = new TreeSet<>(link.getReservedTopicsList());
         StoredLink known = links.get(link.getName());
+        StoredLink.Builder fenced = link.toBuilder();
         if (known != null && known.getFenced()) {
+            fenced.addAllWaitingQueues(known.getWaitingQueuesList());
             names.addAll(known.getReservedTopicsList());
         } else if (known != null) {
             remove(link.getName());
         }
         links.put(
                 link.getName(),
-                link.toBuilder()
-                        .clearReservedTopics()
-                        .addAllReservedTopics(names)
-                        .build());
+                fenced.clearReservedTopics().addAllReservedTopics(names).build());
         for (String name : names) {
             List<Long> ids = groupIds.apply(name);
             if (!ids.isEmpty() && !isLinked(name)) {
@@ -363,14 +365,40 @@ public final class LinkTable {
         topics.put(topic.getTopic(), topic);
     }
 
-    /** The link copies a deleted topic anew, unless that was promoted. */
-    public void onTopicDeleted(String name) {
+    /**
+     * The link copies a deleted topic anew, unless that was promoted.
+     *
+     * @param queues those of the topic. A fenced link remembers them, because its reversal deletes a topic only to replace it
+     */
+    public void onTopicDeleted(String name, List<WaitingQueue> queues) {
         StoredLinkedTopic deleted = topics.remove(name);
         if (deleted != null && !isCopied(deleted)) {
             links.computeIfPresent(
                     deleted.getLink(),
                     (key, link) -> link.toBuilder().addFinishedTopics(name).build());
+        } else if (deleted != null) {
+            links.computeIfPresent(
+                    deleted.getLink(),
+                    (key, link) -> link.getFenced()
+                            ? link.toBuilder().addAllWaitingQueues(queues).build()
+                            : link);
         }
+    }
+
+    /** Returns the queues that wait for a topic which its link has just created, and forgets them. */
+    public List<WaitingQueue> takeWaitingQueues(String name) {
+        StoredLink link = topic(name).map(topic -> links.get(topic.getLink())).orElseThrow();
+        List<WaitingQueue> others = new ArrayList<>(link.getWaitingQueuesList());
+        others.removeIf(queue -> queue.getTopic().equals(name));
+        links.put(
+                link.getName(),
+                link.toBuilder()
+                        .clearWaitingQueues()
+                        .addAllWaitingQueues(others)
+                        .build());
+        return link.getWaitingQueuesList().stream()
+                .filter(queue -> queue.getTopic().equals(name))
+                .toList();
     }
 
     public void replaceAll(List<StoredLink> allLinks, List<StoredLinkedTopic> allTopics) {

@@ -569,7 +569,7 @@ public final class MetadataStateMachine implements StateMachine {
     Outcome remove(TopicState topic) {
         topics.remove(topic.name());
         restores.remove(topic.name());
-        links.onTopicDeleted(topic.name());
+        links.onTopicDeleted(topic.name(), queues.waitingFor(topic.name()));
         queues.onTopicDeleted(topic.name());
         index.remove(topic);
         onlyCopies.clear();

@@ -92,6 +92,8 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                 .orElseGet(() -> create((Change.CreateTopic) change.change(), List.of(), Optional.empty()));
         if (outcome instanceof Outcome.TopicChanged created) {
             change.linked().attach(links, created.topic().firstGroupId());
+            registry.queues()
+                    .onTopicBack(links.takeWaitingQueues(created.topic().name()));
         }
         return outcome;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.queue;
 
+import io.quorate.internal.v1.WaitingQueue;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -244,6 +245,33 @@ public final class QueueCatalog {
 
     public void onTopicDeleted(String topic) {
         on(topic).forEach(queue -> put(queue.keeping(other -> !other.equals(topic))));
+    }
+
+    /** Describes the queues of a topic that may come back after its deletion. */
+    public List<WaitingQueue> waitingFor(String topic) {
+        return on(topic).stream()
+                .map(queue -> WaitingQueue.newBuilder()
+                        .setTopic(topic)
+                        .setQueue(queue.name())
+                        .setQueueId(queue.id())
+                        .build())
+                .toList();
+    }
+
+    /** Each queue reads its topic again from the start, unless other queues have used up a limit meanwhile. */
+    public void onTopicBack(List<WaitingQueue> queues) {
+        queues.forEach(this::giveTopicBack);
+    }
+
+    private void giveTopicBack(WaitingQueue waiting) {
+        String topic = waiting.getTopic();
+        named(waiting.getQueue())
+                .filter(queue -> queue.id() == waiting.getQueueId())
+                .map(queue -> queue.with(topic, completed(topic, List.of(), queue.version())))
+                .filter(queue -> whyNoPlace(queue.name(), queue.topics().keySet())
+                        .or(() -> whyTooLong(queue))
+                        .isEmpty())
+                .ifPresent(this::put);
     }
 
     /** For a snapshot. */

@@ -8,7 +8,9 @@ import com.google.protobuf.MessageLite;
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.internal.v1.WaitingQueue;
 import io.quorate.v1.LinkSelection;
+import io.quorate.v1.UncopiedTopic;
 import java.util.HexFormat;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -29,7 +31,8 @@ class StoredLinksTest {
                 "0a016c" + "120163" // name, source
                         + "1a0b0801120174" + "1a0170" + "220178" // selection
                         + "2005" + "2a0166" + "3001" + "3801" // rate, finished topic, promoted, standby
-                        + "4001" + "4a0172" + "5009", // fenced, reserved topic, highest offset
+                        + "4001" + "4a0172" + "5009" // fenced, reserved topic, highest offset
+                        + "5a08" + "0a0172" + "120171" + "1803", // waiting queue
                 StoredLink.newBuilder()
                         .setName("l")
                         .setSourceClusterId("c")
@@ -44,7 +47,11 @@ class StoredLinksTest {
                         .setStandby(true)
                         .setFenced(true)
                         .addReservedTopics("r")
-                        .setHighestOffset(9));
+                        .setHighestOffset(9)
+                        .addWaitingQueues(WaitingQueue.newBuilder()
+                                .setTopic("r")
+                                .setQueue("q")
+                                .setQueueId(3)));
     }
 
     @Test
@@ -53,7 +60,7 @@ class StoredLinksTest {
         assertBytes(
                 "0a0174" + "12016c" + "1807" + "220169" + "2804" // name, link, group id, source's id, stage
                         + "32020809" + "380a" + "4001" // ends, time of the tombstones, their doubt
-                        + "4802" + "520408031004" // attachments, join
+                        + "4802" + "520a08031004" + "1a0408011002" // attachments, join, its kept records
                         + "580b" + "62010c" // copied until, source's ends
                         + "6801" + "7001" + "7a0106", // forced, may differ, ends of the records
                 StoredLinkedTopic.newBuilder()
@@ -69,7 +76,10 @@ class StoredLinksTest {
                         .setAttachments(2)
                         .addJoins(StoredLinkedTopic.Join.newBuilder()
                                 .setRecordsEnd(3)
-                                .setNextOffset(4))
+                                .setNextOffset(4)
+                                .addKept(UncopiedTopic.Range.newBuilder()
+                                        .setFromOffset(1)
+                                        .setNextOffset(2)))
                         .setCopiedUntilMs(11)
                         .addSourceEnds(12)
                         .setForced(true)

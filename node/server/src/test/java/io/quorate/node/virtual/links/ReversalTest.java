@@ -13,6 +13,8 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.queue.QueueDefinition;
+import io.quorate.node.queues.api.QueueAdminApi;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
@@ -26,6 +28,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
@@ -269,6 +273,46 @@ class ReversalTest {
         regions.awaitCopied(east);
         regions.assertEqual();
         assertEquals(Set.of("lost", "lost value", "beyond"), regions.saved);
+    }
+
+    @Test
+    @DisplayName(
+            "gives a topic that it copies anew back to its queues from the start, but not to a later queue with such a name")
+    void queues() {
+        createQueue("mail", "orders");
+        createQueue("replaced", "orders");
+        split(0);
+        TwoRegions.Command command = regions.reverse(west);
+        while (east.cluster.metadataLeader().api().topic("orders") instanceof Result.Ok) {
+            assertFalse(command.step());
+        }
+        east.cluster.topic("local");
+        this.<Boolean>askQueues((admin, answer) -> admin.delete("replaced", answer));
+        createQueue("replaced", "local");
+
+        command.finish();
+        regions.awaitCopied(east);
+
+        QueueDefinition mail = askQueues((admin, answer) -> admin.find("mail", answer));
+        QueueDefinition replaced = askQueues((admin, answer) -> admin.find("replaced", answer));
+        assertEquals(
+                List.of(0L, 0L),
+                mail.pairs().map(QueueDefinition.Pair::startOffset).toList());
+        assertEquals(idOf(east, "orders"), mail.pairsOf("orders").get(0).groupId());
+        assertEquals(Set.of("local"), replaced.topics().keySet());
+    }
+
+    private void createQueue(String queue, String topic) {
+        this.<QueueDefinition>askQueues((admin, answer) -> admin.create(queue, List.of(topic), Map.of(), answer));
+    }
+
+    private <T> T askQueues(BiConsumer<QueueAdminApi, Consumer<Result<T>>> request) {
+        return east.cluster
+                .<T>askMetadataLeader(
+                        "a queue",
+                        (leader, answer) -> request.accept(
+                                VirtualCluster.valueOf(leader.api().service(QueueAdminApi.class)), answer))
+                .value();
     }
 
     @Test
