@@ -3,6 +3,7 @@ package io.quorate.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
@@ -10,13 +11,18 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.base.LoopbackPorts;
 import io.quorate.cli.base.Pause;
 import io.quorate.client.ClientConfig;
+import io.quorate.client.LogRecord;
+import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.link.LinkInfo;
+import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.server.QuorateServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +57,7 @@ class LinkSwitchTest {
         ok(east, "topic create orders --partitions 1");
         append(east, "a");
         ok(east, "read orders --group billing");
-        ok(west, "link create dr --all-topics");
+        ok(west, "link create dr --all-topics --exclude local");
         awaitCopied(west);
     }
 
@@ -133,8 +139,21 @@ class LinkSwitchTest {
         assertTrue(text.contains(words), text);
     }
 
+    private void assertRefused(String words, String address, String line) {
+        Ran ran = at(address).run(line.split(" ", -1));
+        assertEquals(ExitCode.PRECONDITION, ran.exitCode(), ran.out() + ran.err());
+        assertEquals("", ran.out());
+        assertSays(words, ran.err());
+    }
+
+    private String verify(String address, String name) {
+        awaitCopied(address);
+        return ok(address, "link verify dr --source " + name + "-sources/dr.properties")
+                .out();
+    }
+
     @Test
-    @DisplayName("reverse switches there and back, asks first, may be repeated, and refuses the wrong source")
+    @DisplayName("reverse switches there and back, asks first, and refuses the wrong source and the wrong side")
     void planned() {
         String toWest = "link reverse dr --source-bootstrap " + east;
         Ran declined = at(west).typed("n\n").run(toWest.split(" ", -1));
@@ -145,17 +164,15 @@ class LinkSwitchTest {
                 "name the source of the link",
                 at(west).run("link", "reverse", "dr", "--source-bootstrap", west)
                         .err());
-        assertSays(
-                "nothing was changed, because link dr of the other cluster copies this one",
-                ok(east, "link reverse dr --source-bootstrap " + west).err());
+        assertRefused("NOTHING_TO_REVERSE", east, "link reverse dr --source-bootstrap " + west);
         assertEquals(
                 ExitCode.NOT_FOUND,
                 at(west).run("link", "reverse", "typo", "--source-bootstrap", east)
                         .exitCode());
         append(east, "b");
 
-        ok(west, toWest);
         assertSays("applications can write here", ok(west, toWest).out());
+        assertRefused("NOTHING_TO_REVERSE", west, toWest);
         append(west, "c");
         assertEquals("b\nc\n", ok(west, "read orders --group billing").out());
         ok(east, "link reverse dr --source-bootstrap " + west);
@@ -167,6 +184,36 @@ class LinkSwitchTest {
         assertFalse(Files.exists(directory.resolve("quorate-uncopied")));
     }
 
+    @Test
+    @DisplayName("reverse aborts a transaction that stays open in a fenced topic, and no other")
+    void openTransaction() {
+        Duration never = Duration.ofMinutes(10);
+        try (QuorateClient client = QuorateClient.connect(ClientConfig.of(east));
+                TransactionalProducer caught = client.transactionalProducer("caught", ProducerConfig.DEFAULT, never);
+                TransactionalProducer other = client.transactionalProducer("other", ProducerConfig.DEFAULT, never)) {
+            client.admin().createTopic("local", 1, 1);
+            LogRecord record = LogRecord.of(new byte[] {'x'});
+
+            other.transact(outer -> {
+                outer.send("local", record).join();
+                QuorateException aborted = assertThrows(
+                        QuorateException.class,
+                        () -> caught.transact(inner -> {
+                            inner.send("orders", record).join();
+                            assertSays(
+                                    "aborted the transaction of caught",
+                                    ok(west, "link reverse dr --source-bootstrap " + east)
+                                            .err());
+                        }));
+                assertEquals("TRANSACTION_ABORTED", aborted.reason());
+            });
+        }
+
+        append(west, "b");
+        awaitCopied(east);
+        assertEquals(List.of("0=a", "2=b"), records(east));
+    }
+
     private void split() {
         assertSays("may be torn", ok(west, "link promote dr --force --skip 100").err());
         append(east, "lost");
@@ -174,7 +221,8 @@ class LinkSwitchTest {
     }
 
     @Test
-    @DisplayName("reverse --keep saves what a forced promotion has lost, and leaves it in the hole")
+    @DisplayName(
+            "reverse --keep saves what a forced promotion has lost, and leaves it in the hole, which verify passes after each switch")
     void kept() throws IOException {
         split();
 
@@ -185,6 +233,29 @@ class LinkSwitchTest {
         awaitCopied(east);
         assertEquals(List.of("1=lost"), saved());
         assertEquals(List.of("0=a", "1=lost", "101=new"), records(east));
+        assertSays("only one side has 1 record that a reversal has kept", verify(east, "east"));
+        ok(east, "link reverse dr --source-bootstrap " + west);
+        assertSays("only one side has 1 record that a reversal has kept", verify(west, "west"));
+    }
+
+    @Test
+    @DisplayName("reverse names the cure if its link was deleted halfway, and the cure works")
+    void deletedHalfway() {
+        split();
+        String reverse = "link reverse dr --source-bootstrap " + east;
+        assertSays(
+                "NOT_CONFIRMED",
+                at(west).typed("y\nn\n").run(reverse.split(" ", -1)).err());
+        ok(west, "link delete dr");
+
+        assertRefused("delete the fenced topics, their groups and the link there", west, reverse);
+
+        assertEquals(List.of("0=a", "1=lost"), records(east));
+        ok(east, "group delete billing");
+        ok(east, "topic delete orders");
+        ok(east, "link delete dr");
+        ok(east, "link create dr --all-topics");
+        assertSays("equal: compared 2 records", verify(east, "east"));
     }
 
     @Test

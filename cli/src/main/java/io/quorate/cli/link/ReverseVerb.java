@@ -14,6 +14,7 @@ import io.quorate.cli.output.TextOutput;
 import io.quorate.cli.token.SavedLogin;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.link.LinkInfo;
 import io.quorate.client.link.Reversal;
 import io.quorate.client.link.ReversalStatus;
@@ -98,12 +99,13 @@ final class ReverseVerb extends ClientVerb {
         try (QuorateClient here = connect(requestTimeout);
                 QuorateClient source = QuorateClient.connect(sourceConfig().withRequestTimeout(requestTimeout))) {
             if (isFinished(here, source)) {
-                // A repeated command cannot be told from one on the wrong side.
-                terminal()
-                        .error("warning: nothing was changed, because link " + link
-                                + " of the other cluster copies this"
-                                + " one already; to switch, run the command at that cluster");
-                return report(new ReversalStatus(List.of(), List.of(), true));
+                // A repeated command cannot be told from one on the wrong side, whose script must not go on.
+                throw CliException.precondition(
+                        "NOTHING_TO_REVERSE",
+                        "this cluster takes the writes already, and link " + link
+                                + " of the other cluster copies them; nothing was changed",
+                        "an earlier run may have finished the reversal; to move the writes to the other cluster,"
+                                + " run the command for that one");
             }
             Reversal reversal = Reversal.DEFAULT.withDifferencesAccepted(acceptDifferences);
             ReversalStatus preview = here.links().previewReverse(link, source.links(), reversal);
@@ -115,9 +117,11 @@ final class ReverseVerb extends ClientVerb {
                     terminal(),
                     preview.done()
                             ? List.of()
-                            : List.of("this ends the writes to "
-                                    + Confirmation.count(info.topics().size(), "topic") + " of cluster "
-                                    + TextBytes.escaped(info.sourceClusterId()) + "; its applications must move here"));
+                            : List.of(
+                                    "this ends the writes to "
+                                            + Confirmation.count(info.topics().size(), "topic") + " of cluster "
+                                            + TextBytes.escaped(info.sourceClusterId())
+                                            + ", and aborts the transactions that stay open there; its applications must move here"));
             return report(reverse(here, source, reversal));
         }
     }
@@ -143,25 +147,40 @@ final class ReverseVerb extends ClientVerb {
         }
     }
 
-    /** The last step deletes the link here. */
+    /**
+     * The last step deletes the link here.
+     *
+     * @throws CliException if somebody has deleted it before that step
+     */
     private boolean isFinished(QuorateClient here, QuorateClient source) {
         if (here.links().list().stream().anyMatch(found -> found.name().equals(link))) {
             return false;
         }
         String own = here.admin().describeCluster().clusterId();
-        return source.links().list().stream()
-                        .anyMatch(found -> found.name().equals(link)
-                                && found.sourceClusterId().equals(own))
-                && source.links().describe(link).topics().stream()
-                        .noneMatch(topic -> topic.state() == LinkInfo.State.FENCED || Verification.isPromoted(topic));
+        if (source.links().list().stream()
+                .noneMatch(found ->
+                        found.name().equals(link) && found.sourceClusterId().equals(own))) {
+            return false;
+        }
+        List<LinkInfo.Topic> topics = source.links().describe(link).topics();
+        if (topics.stream().anyMatch(topic -> topic.state() == LinkInfo.State.FENCED)) {
+            throw CliException.precondition(
+                    "LINK_DELETED",
+                    "link " + link + " was deleted here before its reversal was finished, so the source stays fenced",
+                    "applications can write here. To let the source follow, first save the records that only it has."
+                            + " Then delete the fenced topics, their groups and the link there, and create that link anew."
+                            + " A forced promotion there also ends the fence, but then both clusters take writes");
+        }
+        return topics.stream().noneMatch(Verification::isPromoted);
     }
 
     private ReversalStatus reverse(QuorateClient here, QuorateClient source, Reversal reversal) {
+        OpenTransactions transactions = new OpenTransactions(source, link, terminal());
         while (true) {
             // The time of a save, and of the question after it, does not count.
             ReversalStatus status = new Attempts(terminal(), timeout())
                     .repeat(
-                            () -> here.links().reverse(link, source.links(), reversal.withKept(kept)),
+                            () -> step(here, source, reversal.withKept(kept), transactions),
                             last -> last.done() || !last.uncopied().isEmpty(),
                             ReversalStatus::obstacles,
                             AGAIN);
@@ -170,6 +189,24 @@ final class ReverseVerb extends ClientVerb {
             }
             settle(status.uncopied(), here, source);
         }
+    }
+
+    private ReversalStatus step(
+            QuorateClient here, QuorateClient source, Reversal reversal, OpenTransactions transactions) {
+        ReversalStatus status;
+        try {
+            status = here.links().reverse(link, source.links(), reversal);
+        } catch (QuorateException e) {
+            // The answer to the last step may have been lost.
+            if (e.reason().equals("UNKNOWN_LINK") && isFinished(here, source)) {
+                return new ReversalStatus(List.of(), List.of(), true);
+            }
+            throw e;
+        }
+        if (!status.obstacles().isEmpty()) {
+            transactions.abortStuck();
+        }
+        return status;
     }
 
     /** Saves all topics before it deletes any. */
