@@ -15,6 +15,8 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.link.LinkInfo;
 import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.node.feature.Feature;
@@ -27,6 +29,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -158,6 +161,7 @@ class LinkSwitchTest {
         String toWest = "link reverse dr --source-bootstrap " + east;
         Ran declined = at(west).typed("n\n").run(toWest.split(" ", -1));
         assertSays("this ends the writes to 1 topic of cluster east", declined.err());
+        assertSays("aborts the transactions that stay open there", declined.err());
         assertSays("NOT_CONFIRMED", declined.err());
         assertSays("nothing was changed", ok(west, toWest + " --dry-run").out());
         assertSays(
@@ -242,13 +246,22 @@ class LinkSwitchTest {
     @DisplayName("reverse names the cure if its link was deleted halfway, and the cure works")
     void deletedHalfway() {
         split();
-        String reverse = "link reverse dr --source-bootstrap " + east;
-        assertSays(
-                "NOT_CONFIRMED",
-                at(west).typed("y\nn\n").run(reverse.split(" ", -1)).err());
-        ok(west, "link delete dr");
+        String reverse = "link reverse dr --keep --timeout 2m --source-bootstrap " + east;
+        String cure = "delete the fenced topics, their groups and the link there";
+        // The member keeps the reversal from its last step.
+        try (QuorateClient client = QuorateClient.connect(ClientConfig.of(east));
+                GroupConsumer member = client.consumer("billing", "orders", ConsumerConfig.DEFAULT)) {
+            assertFalse(member.memberId().isEmpty());
+            CompletableFuture<Void> running = CompletableFuture.runAsync(() -> assertRefused(cure, west, reverse));
+            while (client.links().list().isEmpty()) {
+                Pause.millis(50);
+            }
 
-        assertRefused("delete the fenced topics, their groups and the link there", west, reverse);
+            ok(west, "link delete dr");
+
+            running.join();
+        }
+        assertRefused(cure, west, reverse);
 
         assertEquals(List.of("0=a", "1=lost"), records(east));
         ok(east, "group delete billing");

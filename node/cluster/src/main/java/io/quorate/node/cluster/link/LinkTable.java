@@ -387,7 +387,8 @@ public final class LinkTable {
 
     /** Returns the queues that wait for a topic which its link has just created, and forgets them. */
     public List<WaitingQueue> takeWaitingQueues(String name) {
-        StoredLink link = topic(name).map(topic -> links.get(topic.getLink())).orElseThrow();
+        StoredLink link =
+                Objects.requireNonNull(links.get(topic(name).orElseThrow().getLink()));
         List<WaitingQueue> others = new ArrayList<>(link.getWaitingQueuesList());
         others.removeIf(queue -> queue.getTopic().equals(name));
         links.put(
