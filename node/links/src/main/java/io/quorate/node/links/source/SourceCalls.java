@@ -30,7 +30,7 @@ public interface SourceCalls extends AutoCloseable {
     Refusal NO_QUORATE = Refusal.of(
             Refusal.Reason.FEATURE_NOT_ENABLED,
             "the source is Kafka, which reveals no passwords, or a Quorate that is older than links; create the link without"
-                    + " --standby, and run `quorate link copy-access`");
+                    + " --standby, and run `quorate link copy-access`, which may replace quotas here");
 
     record Partition(String topic, int number) implements Comparable<Partition> {
         private static final Comparator<Partition> ORDER =
