@@ -13,7 +13,9 @@ import io.quorate.node.cluster.link.StandbyRule;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.Payload;
+import io.quorate.internal.v1.WaitingQueue;
 import io.quorate.v1.LinkSelection;
+import io.quorate.v1.UncopiedTopic;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +41,8 @@ class StoredLinksTest {
                         + "1a0b0801120174" + "1a0170" + "220178" // selection
                         + "2005" + "2a0166" + "3001" + "3801" // rate, finished topic, promoted, standby
                         + "4001" + "4a0172" + "5009" // fenced, reserved topic, highest offset
-                        + "5a016d" + "6003", // missing topic, copied revision
+                        + "5a08" + "0a0172" + "120171" + "1803" // waiting queue
+                        + "62016d" + "6803", // missing topic, copied revision
                 StoredLink.newBuilder()
                         .setName("l")
                         .setSourceClusterId("c")
@@ -56,7 +59,11 @@ class StoredLinksTest {
                         .addReservedTopics("r")
                         .setHighestOffset(9)
                         .addMissingTopics("m")
-                        .setCopiedRevision(3));
+                        .setCopiedRevision(3)
+                        .addWaitingQueues(WaitingQueue.newBuilder()
+                                .setTopic("r")
+                                .setQueue("q")
+                                .setQueueId(3)));
     }
 
     @Test
@@ -65,7 +72,7 @@ class StoredLinksTest {
         assertBytes(
                 "0a0174" + "12016c" + "1807" + "220169" + "2804" // name, link, group id, source's id, stage
                         + "32020809" + "380a" + "4001" // ends, time of the tombstones, their doubt
-                        + "4802" + "520408031004" // attachments, join
+                        + "4802" + "520a08031004" + "1a0408011002" // attachments, join, its kept records
                         + "580b" + "62010c" // copied until, source's ends
                         + "6801" + "7001" + "7a0106" // forced, may differ, ends of the records
                         + "8201030a0105", // partners
@@ -82,7 +89,10 @@ class StoredLinksTest {
                         .setAttachments(2)
                         .addJoins(StoredLinkedTopic.Join.newBuilder()
                                 .setRecordsEnd(3)
-                                .setNextOffset(4))
+                                .setNextOffset(4)
+                                .addKept(UncopiedTopic.Range.newBuilder()
+                                        .setFromOffset(1)
+                                        .setNextOffset(2)))
                         .setCopiedUntilMs(11)
                         .addSourceEnds(12)
                         .setForced(true)
