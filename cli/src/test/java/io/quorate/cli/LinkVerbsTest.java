@@ -307,6 +307,20 @@ class LinkVerbsTest {
         }
     }
 
+    @Test
+    @DisplayName("fence --lift counts only the topics that had a fence")
+    void liftsNothing(@TempDir Path directory) throws Exception {
+        String listener = "127.0.0.1:" + LoopbackPorts.check(List.of(0)).get(0);
+        Path file = Files.writeString(directory.resolve("old"), "bootstrap.servers=" + listener + "\ntls=false\n");
+        link.setSourceClusterId("verbs");
+        QuorateServer source = OneNode.start(directory, Map.of("QUORATE_KAFKA_LISTEN", listener));
+        try (source) {
+            Ran ran = run("fence old --lift --source " + file);
+
+            assertEquals("lifted the fence of 0 topics at the source of link old\n", ran.out(), ran.err());
+        }
+    }
+
     private static <R> void answer(StreamObserver<R> out, R response) {
         out.onNext(response);
         out.onCompleted();

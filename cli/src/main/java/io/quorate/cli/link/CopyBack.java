@@ -78,10 +78,10 @@ final class CopyBack {
     private final Map<Partition, PartitionReturn> returns = new LinkedHashMap<>();
     private final Map<String, Map<String, String>> settings = new HashMap<>();
     private final Map<Partition, Long> ends = new HashMap<>();
-    /** The starts of the partitions that have lost records before their copy. */
-    private final Map<Partition, Long> trimmed = new LinkedHashMap<>();
-
     private final Set<String> lifted = new TreeSet<>();
+    /** The topics of which nothing tells whether they have a fence. */
+    private final Set<String> mayBeFenced = new TreeSet<>();
+
     private long records;
     private long groups;
     private volatile String place = "";
@@ -137,7 +137,13 @@ final class CopyBack {
             setGroups(state, file);
             file.force();
         }
-        liftFence(settings.keySet());
+        if (!liftFence(settings.keySet())) {
+            // A fence would have denied a batch.
+            mayBeFenced.addAll(settings.keySet());
+            offsets.values().stream()
+                    .filter(own -> own.stored() > 0)
+                    .forEach(own -> mayBeFenced.remove(own.partition.topic()));
+        }
         return true;
     }
 
@@ -204,10 +210,6 @@ final class CopyBack {
         Runnable show = () -> place = "copying " + partition + " at offset " + own.next() + " of " + end;
         long failures = 0;
         while (own.next() < end) {
-            long start = here.records(partition).start();
-            if (start > own.next()) {
-                trimmed.put(partition, start);
-            }
             long stored = own.stored();
             IOException failure;
             try {
@@ -297,17 +299,18 @@ final class CopyBack {
         }
     }
 
-    private void liftFence(Set<String> topics) throws IOException {
+    /** Returns false if the login may not see ACLs. */
+    private boolean liftFence(Set<String> topics) throws IOException {
         Set<String> fenced;
         try {
             fenced = new TreeSet<>(writer.fenced());
         } catch (DeniedException e) {
-            // A login that may not see ACLs cannot have made a fence. One of another login denies its batches.
-            return;
+            return false;
         }
         fenced.retainAll(topics);
         writer.liftFence(fenced);
         lifted.addAll(fenced);
+        return true;
     }
 
     private long equalUntil(Partition partition) {
@@ -322,21 +325,32 @@ final class CopyBack {
                 .toList();
     }
 
+    /** They also hold after a failure, because a fence that stops the copy is lifted early. */
+    List<String> fenceLines() {
+        List<String> lines = new ArrayList<>();
+        if (!lifted.isEmpty()) {
+            lines.add("lifted the fence of " + Confirmation.count(lifted.size(), "topic"));
+        }
+        mayBeFenced.forEach(topic -> lines.add("note: a fence may remain on " + topic
+                + ", because the login may not see ACLs; `quorate link fence --lift` removes it"));
+        return lines;
+    }
+
     int exitCode() {
         return differences.count() > 0 ? ExitCode.UNHEALTHY : ExitCode.OK;
     }
 
     List<String> lines() {
         List<String> lines = new ArrayList<>(differences.lines());
-        trimmed.forEach((partition, start) -> lines.add(
-                "note: " + partition + ": records below offset " + start + " were deleted here before their copy"));
+        offsets.values().stream()
+                .filter(own -> own.deletedBelow() > 0)
+                .forEach(own -> lines.add("note: " + own.partition + ": records below offset " + own.deletedBelow()
+                        + " were deleted here before their copy"));
         List<Partition> shifted = shifted();
         shifted.forEach(partition -> lines.add(partition + ": offsets are equal up to " + equalUntil(partition)
                 + "; it ends at " + of(ends, partition) + " here, and at "
                 + of(returns, partition).sourceEnd() + " at the source"));
-        if (!lifted.isEmpty()) {
-            lines.add("lifted the fence of " + Confirmation.count(lifted.size(), "topic"));
-        }
+        lines.addAll(fenceLines());
         lines.add("the source has the " + Confirmation.count(records, "record")
                 + " since the promotion, and the offsets of "
                 + Confirmation.count(groups, "group") + "; "
@@ -354,7 +368,7 @@ final class CopyBack {
                         "partition",
                         partition.number(),
                         "deletedBeforeCopy",
-                        trimmed.containsKey(partition),
+                        of(offsets, partition).deletedBelow() > 0,
                         "equalUntil",
                         equalUntil(partition),
                         "nextOffset",
@@ -371,6 +385,8 @@ final class CopyBack {
                 partitions,
                 "lifted",
                 List.copyOf(lifted),
+                "mayBeFenced",
+                List.copyOf(mayBeFenced),
                 "differences",
                 differences.json());
     }

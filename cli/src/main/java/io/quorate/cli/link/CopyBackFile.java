@@ -34,6 +34,7 @@ import java.util.stream.Stream;
  * producer ID
  * batch TOPIC PARTITION PROMOTED_AT SOURCE_END SUM FROM UNTIL [FROM UNTIL]...   durable before the batch is sent
  * stored TOPIC PARTITION INDEX OFFSET                        the source has this one of the batches since the last such line
+ * deleted TOPIC PARTITION OFFSET                             the copy has passed deleted records, up to this offset
  * group TOPIC PARTITION OFFSET NAME                          the group was set to the source's equivalent of this offset
  * </pre>
  */
@@ -133,6 +134,7 @@ final class CopyBackFile implements AutoCloseable {
                         words.stream().skip(4).mapToLong(Long::parseLong).toArray()));
             }
             case "stored" -> offsets.onStored(offsets.unconfirmed().get((int) first), Long.parseLong(words.get(4)));
+            case "deleted" -> offsets.onDeleted(first);
             case "group" -> groups.put(new GroupOffset(words.get(4), partition), first);
             default -> throw new IllegalArgumentException(words.get(0));
         }
@@ -177,6 +179,10 @@ final class CopyBackFile implements AutoCloseable {
                 partition.number(),
                 offsets.unconfirmed().indexOf(batch),
                 at));
+    }
+
+    void noteDeleted(ReturnedOffsets offsets, long belowOffset) throws IOException {
+        add(Stream.of("deleted", offsets.partition.topic(), offsets.partition.number(), belowOffset));
     }
 
     boolean isSet(String group, Partition partition, long offset) {

@@ -105,7 +105,7 @@ final class CopyBackVerb extends SourceVerb {
     }
 
     private int run(CopyBack copy) {
-        boolean isDone;
+        boolean isDone = false;
         try {
             isDone = withProgress(copy::progress, copy::run);
         } catch (SourceWriter.DeniedException e) {
@@ -117,6 +117,10 @@ final class CopyBackVerb extends SourceVerb {
             throw new CliException(ExitCode.FAILED, "NOT_COPIED", CliException.describe(e), AGAIN, e);
         } catch (QuorateException e) {
             throw CliException.of(e).withAdvice(AGAIN);
+        } finally {
+            if (!isDone) {
+                copy.fenceLines().forEach(terminal()::error);
+            }
         }
         if (!isDone) {
             (output.isJson()

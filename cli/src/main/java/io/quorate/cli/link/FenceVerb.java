@@ -48,12 +48,12 @@ final class FenceVerb extends SourceVerb {
             chosen = choose(info, topics);
             openSource(info).close();
         }
-        String subject = Confirmation.count(chosen.size(), "topic") + " at the source of link " + link;
         try (SourceWriter writer = openWriter()) {
             if (lift) {
+                chosen.retainAll(writer.fenced());
                 writer.liftFence(chosen);
             } else {
-                confirmation.require(terminal(), List.of("this lets all writes to " + subject + " fail"));
+                confirmation.require(terminal(), List.of("this lets all writes to " + subject(chosen) + " fail"));
                 fence(writer, chosen);
             }
         } catch (SourceWriter.DeniedException e) {
@@ -64,9 +64,13 @@ final class FenceVerb extends SourceVerb {
                         output.isJson()
                                 ? Json.write(Json.object(lift ? "lifted" : "fenced", List.copyOf(chosen)))
                                 : lift
-                                        ? "lifted the fence of " + subject
-                                        : "fenced " + subject + "; only its super users can write there");
+                                        ? "lifted the fence of " + subject(chosen)
+                                        : "fenced " + subject(chosen) + "; only its super users can write there");
         return ExitCode.OK;
+    }
+
+    private String subject(Set<String> chosen) {
+        return Confirmation.count(chosen.size(), "topic") + " at the source of link " + link;
     }
 
     private static void fence(SourceWriter writer, Set<String> chosen) throws IOException {

@@ -137,6 +137,9 @@ final class PartitionReturn {
      */
     boolean copy(long until, int maxBatchBytes, Runnable onStored) throws IOException {
         long from = Math.max(offsets.next(), here.start());
+        if (from > Math.max(offsets.next(), offsets.deletedBelow())) {
+            file.noteDeleted(offsets, from);
+        }
         if (from >= until) {
             return true;
         }

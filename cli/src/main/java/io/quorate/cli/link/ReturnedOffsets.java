@@ -42,6 +42,7 @@ final class ReturnedOffsets {
     private long nextAtSource;
     private long stored;
     private long equalUntil;
+    private long deletedBelow;
 
     /** @param wanted the offsets that {@link #atSource} must know */
     ReturnedOffsets(Partition partition, long promotedAt, Collection<Long> wanted) {
@@ -78,6 +79,15 @@ final class ReturnedOffsets {
             at = nextAtSource;
         }
         stored += batch.count();
+    }
+
+    void onDeleted(long belowOffset) {
+        deletedBelow = belowOffset;
+    }
+
+    /** Some records below this offset were deleted here before their copy; 0 if none was. */
+    long deletedBelow() {
+        return deletedBelow;
     }
 
     List<Batch> unconfirmed() {

@@ -227,6 +227,47 @@ class CopyBackTest {
     }
 
     @Test
+    @DisplayName("names the deleted records also if an earlier attempt has passed them")
+    void goneBeforeInterruption() throws IOException {
+        Move move = new Move(0);
+        Stream.of("trimmed", "kept").forEach(value -> move.append(FIRST, "key", value));
+        move.log(FIRST).start = 6;
+        move.append(PARTITIONS.get(1), "key", "new");
+        move.kafka.onAppend = () -> {
+            if (move.kafka.appends == 2) {
+                throw new Killed();
+            }
+        };
+
+        assertSays("orders/0: records below offset 6", move.throughKills(false).lines());
+    }
+
+    @Test
+    @DisplayName("says that it has lifted a fence, also if it does not finish")
+    void liftedBeforeObstacle() throws IOException {
+        Move move = new Move(0);
+        move.append(FIRST, "key", "new");
+        move.kafka.fenced.add("orders");
+        move.kafka.appendsBeforeForeignRecord = 0;
+
+        CopyBack copy = move.finish(false);
+
+        assertSays("somebody else has written", copy.obstacles.lines());
+        assertEquals(List.of("lifted the fence of 1 topic"), copy.fenceLines());
+    }
+
+    @Test
+    @DisplayName("says that a fence may remain if it may not see ACLs, unless the topic has taken its records")
+    void unseenFence() throws IOException {
+        Move move = new Move(0);
+        move.kafka.maySeeAcls = false;
+        assertSays("a fence may remain on orders", move.finish(false).lines());
+
+        move.append(FIRST, "key", "new");
+        assertEquals(List.of(), move.finish(false).fenceLines());
+    }
+
+    @Test
     @DisplayName("writes its file in this form, and leaves alone one that is foreign or damaged")
     void file() throws IOException {
         Move move = new Move(0);

@@ -87,6 +87,7 @@ final class ModelKafka implements SourceReader, SourceWriter {
     final SortedSet<String> fenced = new TreeSet<>();
     boolean isSuperUser;
     boolean mayWrite = true;
+    boolean maySeeAcls = true;
     int faultsLeft;
     int appends;
     /** Negative once somebody else has written. */
@@ -201,7 +202,10 @@ final class ModelKafka implements SourceReader, SourceWriter {
     }
 
     @Override
-    public SortedSet<String> fenced() {
+    public SortedSet<String> fenced() throws DeniedException {
+        if (!maySeeAcls) {
+            throw new DeniedException("denied", null);
+        }
         return fenced;
     }
 
