@@ -34,6 +34,9 @@ public final class JournalSalvage {
     /** Above all real terms. With it, recovery accepts the entries of a term that only a lost round has recorded. */
     private static final long ANY_TERM = Long.MAX_VALUE / 2;
 
+    /** More offsets in one place count as a hole, because a substitute for each of them would not fit into the memory. */
+    private static final long MAX_RECORDS_IN_RUN = 4_000_000;
+
     private final Disk disk;
     private final Path root;
     private final IdentityFile owner;
@@ -191,7 +194,8 @@ public final class JournalSalvage {
     private static List<LostEntry> between(EntryId last, long nextOffset, LogEntry next) {
         List<LostEntry> lost = new ArrayList<>();
         long offset = nextOffset;
-        boolean hasHole = LostEntry.spanHole(next.index() - last.index() - 1, next.baseOffset() - nextOffset);
+        long offsets = next.baseOffset() - nextOffset;
+        boolean hasHole = offsets > MAX_RECORDS_IN_RUN || LostEntry.spanHole(next.index() - last.index() - 1, offsets);
         for (long index = last.index() + 1; index < next.index(); index++) {
             long left = Math.max(0, next.baseOffset() - offset);
             int records = hasHole ? LostEntry.partOfHole(left) : (int) (left / (next.index() - index));

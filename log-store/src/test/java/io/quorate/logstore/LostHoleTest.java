@@ -43,8 +43,13 @@ class LostHoleTest {
     private final List<LogEntry> kept = new ArrayList<>();
 
     static Stream<Arguments> rows() {
-        return Stream.of(Place.values()).flatMap(place -> LongStream.of(150_000_000, 1_000_000_000, 1L << 31, 1L << 37)
-                .mapToObj(hole -> Arguments.of(place, hole)));
+        Stream<Arguments> everywhere = Stream.of(Place.values())
+                .flatMap(place -> LongStream.of(150_000_000, 1_000_000_000, 1L << 31, 1L << 37)
+                        .mapToObj(hole -> Arguments.of(place, hole)));
+        // A salvage has all its substitutes in memory, and nothing else lets the node start again.
+        return Stream.concat(
+                everywhere,
+                Stream.of(Arguments.of(Place.JOURNAL, 5_000_000L), Arguments.of(Place.JOURNAL, 50_000_000L)));
     }
 
     @ParameterizedTest(name = "{0}, {1} offsets")
