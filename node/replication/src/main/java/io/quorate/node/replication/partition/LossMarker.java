@@ -62,7 +62,15 @@ public final class LossMarker {
         if (batch.recordCount() == offsets) {
             return batch.payload().equals(eachOffset(offsets, batch.appendTimeMillis()));
         }
-        return offsets > LostEntry.MAX_RECORDS && batch.payload().equals(edges(offsets, batch.appendTimeMillis()));
+        return hasHole(batch);
+    }
+
+    /** Whether the batch is a marker with records only at its edges. */
+    static boolean hasHole(StoredBatch batch) {
+        long offsets = batch.nextOffset() - batch.baseOffset();
+        return batch.recordCount() == 2
+                && offsets > LostEntry.MAX_RECORDS
+                && batch.payload().equals(edges(Math.toIntExact(offsets), batch.appendTimeMillis()));
     }
 
     private static Payload records(int count, long timestampMillis) {

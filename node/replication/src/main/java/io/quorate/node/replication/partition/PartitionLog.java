@@ -84,6 +84,9 @@ public class PartitionLog {
     private boolean isCompacted;
     private boolean showsAppendTimes;
 
+    /** The end of the last marker with a hole that a read has met. The state lacks that hole if a snapshot covers the marker. */
+    private long markedHolesEnd;
+
     public PartitionLog(Replica replica, PartitionStateMachine machine) {
         this.replica = replica;
         this.machine = machine;
@@ -231,7 +234,15 @@ public class PartitionLog {
 
     /** Neither the base nor the log has a hole from this offset on. */
     private long holesEnd() {
-        return Math.max(packed.verbatimFrom(), machine.holesEnd());
+        return Math.max(packed.verbatimFrom(), Math.max(machine.holesEnd(), markedHolesEnd));
+    }
+
+    private void noteMarkedHoles(Chunk chunk) {
+        for (StoredBatch batch : chunk.batches()) {
+            if (LossMarker.hasHole(batch)) {
+                markedHolesEnd = Math.max(markedHolesEnd, batch.nextOffset());
+            }
+        }
     }
 
     /** Whether a link may have given records the append times of its source. The entries between them then have later times. */
@@ -262,6 +273,7 @@ public class PartitionLog {
             return null;
         }
         Chunk chunk = Chunk.of(from, recent, this::visiblePart, sweep());
+        noteMarkedHoles(chunk);
         return filters ? chunk.committedPart(outcomesFrom(from.offset())) : chunk;
     }
 
@@ -278,7 +290,9 @@ public class PartitionLog {
         Consumer<Result<Chunk>> unlessTrimmed = chunk -> {
             // The log may have larger batches than the topic takes today.
             chunk.ifOkOrElse(read -> tasks.allowFor(read.sizeBytes()), refusal -> {});
-            answer.accept(mayHaveHoles && holesEnd() <= startOffset() ? nothing : chunk);
+            chunk.ifOkOrElse(this::noteMarkedHoles, refusal -> {});
+            boolean isDenied = (mayHaveHoles || from.offset() < markedHolesEnd) && holesEnd() <= startOffset();
+            answer.accept(isDenied ? nothing : chunk);
         };
         Reading reading = new Reading(from, maxBytes, committed, this::visiblePart);
         return inTurn(onTurn, reading, Result.Ok::new, unlessTrimmed, fault -> {

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -90,6 +91,46 @@ class LostHolesTest {
             assertTrue(markers >= 2 && markers <= 6, markers + " markers");
         }
         append(3 + hole);
+    }
+
+    @Test
+    @DisplayName("tells its readers of the hole in a marker, also where its snapshot knows of no hole")
+    void holeBelowSnapshot() {
+        long promotedAt = 1_000_000_000;
+        CopiedPartition copied = new CopiedPartition(cluster, TopicSettings.DEFAULT);
+        copied.follow();
+        copied.take(CopiedPartition.copy(0, CopiedPartition.record(0, "copied=1")));
+        copied.take(new LinkStep.Release(CopiedPartition.NUMBER, promotedAt));
+        cluster.lastingLeader(PARTITION);
+        append(promotedAt);
+        // A snapshot is taken where a segment begins.
+        while (cluster.all().stream().anyMatch(node -> copied.topic.segments(node) < 3)) {
+            assertNull(cluster.append(PARTITION, KeyedTopic.batch(1, 0, 0, "key=" + "x".repeat(64 << 10))).refusal);
+        }
+        cluster.run(1_000);
+
+        // One marker takes the skip, the release and the first record after them.
+        for (VirtualNode node : cluster.all()) {
+            StoredFrame.killAndListOldest(node).stream()
+                    .dropWhile(frame -> frame.baseOffset() < 1)
+                    .takeWhile(frame -> frame.baseOffset() <= promotedAt)
+                    .forEach(frame -> frame.rot(true));
+        }
+        new VirtualRecovery(cluster).startAll();
+        cluster.poll("all replicas", this::allServe);
+        cluster.all().forEach(node -> cluster.read(node, PARTITION, CopiedPartition.localRead(0, false)));
+        cluster.run(6_000);
+        acceptLosses();
+        cluster.lastingLeader(PARTITION);
+        cluster.trim(PARTITION, promotedAt).value();
+        cluster.run(1_000);
+
+        for (VirtualNode node : cluster.all()) {
+            Collected read = cluster.read(node, PARTITION, CopiedPartition.localRead(promotedAt, false));
+            StoredBatch marker = read.entries.get(0);
+            assertEquals(List.of(1L, promotedAt + 1), List.of(marker.baseOffset(), marker.nextOffset()));
+            assertTrue(read.marks.mayHaveHoles(), "a client takes a hole for damage, unless the marks allow it");
+        }
     }
 
     /** Each command gives up one place. It is refused while a repair is under way. */
