@@ -65,6 +65,29 @@ final class CliUnderTest {
         return withInput(answer);
     }
 
+    /** Answers each question with what the supplier gives at that moment. */
+    CliUnderTest typed(Supplier<String> answers) {
+        typed = true;
+        input = () -> new InputStream() {
+            private InputStream line = InputStream.nullInputStream();
+
+            @Override
+            public int read() throws IOException {
+                if (line.available() == 0) {
+                    line = new ByteArrayInputStream((answers.get() + "\n").getBytes(StandardCharsets.UTF_8));
+                }
+                return line.read();
+            }
+
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+                into[offset] = (byte) read();
+                return 1;
+            }
+        };
+        return this;
+    }
+
     Ran run(String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         return run(out, arguments);

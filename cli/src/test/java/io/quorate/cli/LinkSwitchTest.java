@@ -14,13 +14,13 @@ import io.quorate.client.ClientConfig;
 import io.quorate.client.LogRecord;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
+import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.IdempotentHandler;
 import io.quorate.client.consumer.StoredCheckpoint;
-import io.quorate.client.QuorateException;
-import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.link.LinkInfo;
 import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.node.feature.Feature;
@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -362,6 +363,42 @@ class LinkSwitchTest {
         awaitCopied(east);
         assertEquals(List.of("1=lost"), saved());
         assertEquals(List.of("0=a", "101=new"), records(east));
+    }
+
+    @Test
+    @DisplayName("reverse deletes no topic if the other cluster is lost during its question")
+    void lostDuringQuestion() {
+        split();
+        AtomicInteger questions = new AtomicInteger();
+
+        Ran ran = at(west).typed(() -> {
+                    if (questions.incrementAndGet() == 2) {
+                        servers.remove(1).close();
+                    }
+                    return "y";
+                })
+                .run("link", "reverse", "dr", "--source-bootstrap", east, "--timeout", "15s");
+
+        assertSays("this deletes the topic orders", ran.err());
+        assertEquals(ExitCode.UNAVAILABLE, ran.exitCode(), ran.err());
+        assertEquals(List.of("0=a", "1=lost"), records(east));
+    }
+
+    @Test
+    @DisplayName("reverse fences nothing while a group runs at the source, and its dry run names that group")
+    void runningGroup() {
+        try (QuorateClient client = QuorateClient.connect(ClientConfig.of(east));
+                GroupConsumer member = client.consumer("live", "orders", ConsumerConfig.DEFAULT)) {
+            while (member.poll(Duration.ofSeconds(1)).isEmpty()) {
+                assertFalse(Thread.interrupted());
+            }
+
+            for (String option : List.of("--dry-run", "--timeout=5s")) {
+                Ran ran = at(west).run("link", "reverse", "dr", "--source-bootstrap", east, option);
+                assertSays("group \"live\" is active", ran.out());
+            }
+            assertEquals(List.of(), client.links().list());
+        }
     }
 
     @Test

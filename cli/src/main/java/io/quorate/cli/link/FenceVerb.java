@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -42,14 +43,27 @@ final class FenceVerb extends SourceVerb {
 
     @Override
     public Integer call() throws IOException {
-        Set<String> chosen;
+        Set<String> chosen = new TreeSet<>(topics);
+        boolean isDeleted;
         try (QuorateClient client = connectToDestroy()) {
-            LinkInfo info = client.links().describe(link);
-            chosen = choose(info, topics);
-            openSource(info).close();
+            // A fence outlasts its link.
+            isDeleted = lift
+                    && client.links().list().stream()
+                            .noneMatch(found -> found.name().equals(link));
+            if (!isDeleted) {
+                LinkInfo info = client.links().describe(link);
+                chosen = choose(info, topics);
+                openSource(info).close();
+            }
         }
         try (SourceWriter writer = openWriter()) {
-            if (lift) {
+            if (isDeleted && topics.isEmpty()) {
+                throw CliException.notFound(
+                        "UNKNOWN_LINK",
+                        "there is no link " + link,
+                        "to lift the fence of a deleted link, name its topics with --topic; the source has fences for "
+                                + Confirmation.count(writer.fenced().size(), "topic"));
+            } else if (lift) {
                 chosen.retainAll(writer.fenced());
                 writer.liftFence(chosen);
             } else {

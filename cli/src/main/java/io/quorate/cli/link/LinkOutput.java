@@ -70,7 +70,7 @@ final class LinkOutput {
         lines.add("state         " + state(link));
         lines.add("copied until  " + copiedUntil(link, now));
         lines.add("progress      " + progress(link));
-        lines.add("groups        " + link.groups());
+        lines.add("groups        " + (link.groups() < 0 ? "not known" : link.groups()));
         link.troubles().forEach(trouble -> lines.add("trouble       " + trouble));
         return lines.stream().map(TextBytes::escaped).toList();
     }
@@ -162,7 +162,7 @@ final class LinkOutput {
                 "remainingMs",
                 link.remaining().map(Duration::toMillis).orElse(null),
                 "groups",
-                link.groups(),
+                link.groups() < 0 ? null : link.groups(),
                 "troubles",
                 link.troubles());
     }

@@ -135,7 +135,7 @@ public final class LinkVerb extends VerbGroup {
                         "LINK_PROBLEMS",
                         "link " + link + " cannot be created, because of "
                                 + Confirmation.count(plan.problems().size(), "problem"),
-                        "--exclude leaves a topic behind");
+                        "each problem names its cure");
             }
             String content = Confirmation.count(plan.topics().size(), "topic") + " and "
                     + Confirmation.count(plan.groups(), "group") + " from cluster "

@@ -23,9 +23,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -81,6 +83,9 @@ final class ReverseVerb extends ClientVerb {
     private final TextOutput output = new TextOutput();
 
     private final List<Uncopied> kept = new ArrayList<>();
+    /** These are saved, and the operator has agreed to their deletion. */
+    private final Set<Uncopied> confirmed = new HashSet<>();
+
     private final List<Map<String, Object>> saved = new ArrayList<>();
 
     ReverseVerb(CliContext context) {
@@ -108,8 +113,14 @@ final class ReverseVerb extends ClientVerb {
                                 + " run the command for that one");
             }
             Reversal reversal = Reversal.DEFAULT.withDifferencesAccepted(acceptDifferences);
-            ReversalStatus preview = here.links().previewReverse(link, source.links(), reversal);
-            if (dryRun) {
+            // Producers wait from the fence on, so all else must be ready first.
+            ReversalStatus preview = new Attempts(terminal(), dryRun ? Duration.ZERO : timeout())
+                    .repeat(
+                            () -> here.links().previewReverse(link, source.links(), reversal),
+                            last -> last.obstacles().isEmpty(),
+                            ReversalStatus::obstacles,
+                            "this run has changed nothing");
+            if (dryRun || !preview.obstacles().isEmpty()) {
                 return report(preview);
             }
             LinkInfo info = here.links().describe(link);
@@ -209,27 +220,35 @@ final class ReverseVerb extends ClientVerb {
         return status;
     }
 
-    /** Saves all topics before it deletes any. */
+    /**
+     * Saves all topics before it deletes any. A save and a question take time, in which a cluster may fail or the fence may end. So
+     * a topic is deleted only when the next answer has it unchanged.
+     */
     private void settle(List<Uncopied> topics, QuorateClient here, QuorateClient source) {
+        if (confirmed.containsAll(topics)) {
+            topics.forEach(topic -> source.admin().deleteTopic(topic.name()));
+            return;
+        }
         UncopiedRecords records =
                 new UncopiedRecords(source, here, context.workingDirectory().resolve(directory), timeout());
-        List<String> dropped = new ArrayList<>();
+        List<Uncopied> dropped = new ArrayList<>();
         for (Uncopied topic : topics) {
             boolean isKept = keep && topic.mayStay();
             long count = save(records, topic, isKept);
             if (isKept || (count == 0 && topic.mayStay())) {
                 kept.add(topic);
             } else {
-                dropped.add(topic.name());
+                dropped.add(topic);
             }
         }
         confirmation.require(
                 terminal(),
                 dropped.stream()
-                        .map(topic -> "this deletes the topic " + TextBytes.escaped(topic)
-                                + " at the fenced source, which then copies it anew")
+                        .map(
+                                topic -> "this deletes the topic " + TextBytes.escaped(topic.name())
+                                        + " at the fenced source, which then copies it anew, with default replication and tiering")
                         .toList());
-        dropped.forEach(source.admin()::deleteTopic);
+        confirmed.addAll(dropped);
     }
 
     private long save(UncopiedRecords records, Uncopied topic, boolean isKept) {

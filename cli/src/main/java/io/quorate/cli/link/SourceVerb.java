@@ -81,9 +81,13 @@ abstract class SourceVerb extends ClientVerb {
         }
     }
 
-    /** Call {@link #openSource} first, which checks the file. */
+    /** Only {@link #openSource} checks which cluster the file leads to. */
     final SourceWriter openWriter() throws IOException {
-        return opener().openWriter(context.workingDirectory().resolve(file), timeout());
+        try {
+            return opener().openWriter(context.workingDirectory().resolve(file), timeout());
+        } catch (IllegalArgumentException e) {
+            throw CliException.usage(e.getMessage(), "correct the file of --source");
+        }
     }
 
     private static SourceReader.Opener opener() {

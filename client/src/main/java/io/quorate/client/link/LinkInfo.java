@@ -148,7 +148,7 @@ public final class LinkInfo {
         return remaining;
     }
 
-    /** The number of consumer groups whose offsets are copied. */
+    /** The number of consumer groups whose offsets are copied; negative if that is not known. */
     public int groups() {
         return groups;
     }

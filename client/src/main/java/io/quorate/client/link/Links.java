@@ -47,7 +47,10 @@ public interface Links {
      */
     ReversalStatus reverse(String link, Links source, Reversal reversal);
 
-    /** Returns what stands in the way of the fence of {@link #reverse}, and changes nothing. */
+    /**
+     * Returns the obstacles that the fence of {@link #reverse} would not remove, and changes nothing. Wait until there is none,
+     * because producers wait from the fence on.
+     */
     ReversalStatus previewReverse(String link, Links source, Reversal reversal);
 
     /** Deletes a link whose topics are all promoted, and keeps those. Returns false if there was no such link. */

@@ -2,6 +2,8 @@
 package io.quorate.client.link;
 
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** How far a reversal is. */
 public final class ReversalStatus {
@@ -37,6 +39,20 @@ public final class ReversalStatus {
         public List<Range> partitions() {
             return partitions;
         }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Uncopied that
+                    && name.equals(that.name)
+                    && groupId == that.groupId
+                    && mayStay == that.mayStay
+                    && partitions.equals(that.partitions);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(name, groupId, mayStay, partitions);
+        }
     }
 
     /** The offsets of a partition that are not copied. */
@@ -57,6 +73,16 @@ public final class ReversalStatus {
         /** The end of the partition at the source. */
         public long nextOffset() {
             return nextOffset;
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Range that && fromOffset == that.fromOffset && nextOffset == that.nextOffset;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(fromOffset, nextOffset);
         }
     }
 

@@ -144,7 +144,7 @@ function sourceOf({sourceClusterId, selection, groups, maxBytesPerSecond}) {
   return facts([
     ['Cluster', sourceClusterId],
     ['Copies', html`${selected}${excludedTopics.length > 0 ? `, except ${excludedTopics.join(', ')}` : nothing}`],
-    ['Groups', count(groups)],
+    ['Groups', Number(groups) < 0 ? 'not known' : count(groups)],
     ['Rate', maxBytesPerSecond === '0' ? 'no limit' : `at most ${bytes(maxBytesPerSecond)}/s on each node`],
   ]);
 }

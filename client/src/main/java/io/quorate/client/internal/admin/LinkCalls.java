@@ -156,7 +156,16 @@ public final class LinkCalls implements Links {
         ReverseLinkResponse status = other.withSource(
                 "reversal of link '" + link + "'", LinkServiceGrpc.getReverseLinkMethod(), request, !dryRun);
         List<String> obstacles = status.getObstaclesList();
-        if (status.getDone() && !dryRun) {
+        if (dryRun && !described.getPromoted()) {
+            PromoteLinkRequest preview = PromoteLinkRequest.newBuilder()
+                    .setLink(link)
+                    .setAcceptDifferences(reversal.differencesAccepted())
+                    .setDryRun(true)
+                    .setBeforeFence(true)
+                    .build();
+            obstacles = Stream.concat(obstacles.stream(), promote(preview).getObstaclesList().stream())
+                    .toList();
+        } else if (status.getDone() && !dryRun) {
             delete(link);
         } else if (status.getFenced() && !described.getPromoted()) {
             PromoteLinkRequest.Builder promotion = PromoteLinkRequest.newBuilder()

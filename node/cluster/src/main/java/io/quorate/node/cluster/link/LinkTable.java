@@ -246,9 +246,8 @@ public final class LinkTable {
                             + " cluster has; finish the reversal, or force the promotion here if the other cluster is lost");
         }
         if (!unfinished.isEmpty()) {
-            return refused(
-                    "link \"" + name + "\" has " + unfinished.size() + " topics that are not promoted, such as \""
-                            + unfinished.get(0) + "\"; promote them, or delete the link together with these copies");
+            return refused("link \"" + name + "\" has topics that are not promoted, such as \"" + unfinished.get(0)
+                    + "\"; promote them, or delete these copies and then the link, before it copies them anew");
         }
         remove(name);
         return Optional.empty();

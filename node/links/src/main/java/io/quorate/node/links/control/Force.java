@@ -16,7 +16,8 @@ record Force(StoredLink link, LinkStatus status, Copies copies, long skipOffsets
 
     /** Notes the topic's obstacles, and returns its record for the case that there are none. */
     StoredLinkedTopic.Builder promoted(StoredLinkedTopic topic, Sentences obstacles) {
-        StoredLinkedTopic.Builder promoted = topic.toBuilder().setForced(true);
+        StoredLinkedTopic.Builder promoted =
+                topic.toBuilder().setForced(true).setCopiedUntilMs(status.copiedUntil(topic));
         for (Copies.Copy copy : copies.of(topic)) {
             long known = Math.max(copy.nextOffset(), status.highestEnd(topic, copy.partition()));
             if (topic.getJoinsCount() == 0) {

@@ -45,6 +45,7 @@ public final class LinkPlan {
                 link,
                 result -> result.orRefuse(answer, selected -> {
                     plan.setSourceClusterId(selected.cluster().id());
+                    checkNotItself(selected.cluster().id());
                     checkSelection(selected);
                     selected.topics().forEach(topic -> sync.problemOf(link, selected, topic)
                             .ifPresent(problems::add));
@@ -126,6 +127,15 @@ public final class LinkPlan {
                     (partition, answer) -> answer.ifOkOrElse(fetched -> {}, refusal -> note(partition, refusal)));
             tryFetches(brokers, ends, then);
         });
+    }
+
+    /** Two clusters may have one id. But a reversal could not tell them apart, so a standby needs another. */
+    private void checkNotItself(String sourceId) {
+        if (sourceId.equals(node.settings().clusterId())) {
+            (link.getStandby() ? problems : warnings)
+                    .add(
+                            "the source has this cluster's id, so its file may lead to this cluster itself; check the file before you delete anything");
+        }
     }
 
     /** Checks the groups, the way to the source, and the users of a standby. */

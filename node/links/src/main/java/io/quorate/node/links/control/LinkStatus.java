@@ -51,7 +51,9 @@ final class LinkStatus {
     /** By group id: since when a partition's leader has not reported. */
     private Map<Long, Long> silentSinceMillis = Map.of();
 
-    private int groups;
+    /** Negative until a round has read them. */
+    private int groups = -1;
+
     private long untilMillis;
 
     /** The group ids of partition 0 of the topics for which {@link #untilMillis} holds. */
@@ -226,12 +228,25 @@ final class LinkStatus {
                 .setFenced(link.getFenced())
                 .addAllMissingTopics(missing)
                 .setCopiedRevision(link.getCopiedRevision())
-                .setCopiedUntilMs(untilMillis)
+                .setCopiedUntilMs(copiedUntil(topics, copied))
                 .setOffsetsBehind(behind)
                 .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)
                 .setGroups(groups);
         topics.forEach(topic -> description.addTopics(describe(topic, link.getFenced(), troubles)));
         return description.addAllTroubles(troubles.toList()).build();
+    }
+
+    /** The registry's times count before this leader's first round, and when the rounds copy nothing any more. */
+    private long copiedUntil(List<StoredLinkedTopic> topics, List<StoredLinkedTopic> copied) {
+        boolean isOver = copied.isEmpty() && !topics.isEmpty();
+        if (untilMillis > 0 && !isOver) {
+            return untilMillis;
+        }
+        return topics.stream()
+                .filter(topic -> isOver || topic.getStage() == Stage.STAGE_FOLLOWING)
+                .mapToLong(StoredLinkedTopic::getCopiedUntilMs)
+                .min()
+                .orElse(0);
     }
 
     private LinkedTopic describe(StoredLinkedTopic topic, boolean isFenced, Sentences troubles) {
@@ -268,7 +283,7 @@ final class LinkStatus {
                 } else if (sourceEnd > topic.getEndOffsets(number)) {
                     troubles.add(
                             copy.partition(),
-                            "the source has got records after the promotion, which are not copied; find their producer, and move it");
+                            "the source has got records after the promotion, which are not copied; find their producer and move it, unless that was copy-back");
                 }
             }
         }

@@ -62,7 +62,7 @@ final class Promotion {
                             + " finish the reversal, or force the promotion of all topics if that cluster is lost")));
             return;
         }
-        if (request.getForce()) {
+        if (request.getForce() && !request.getBeforeFence()) {
             leader.askCopies(this::force);
             return;
         }
@@ -175,7 +175,7 @@ final class Promotion {
                 .toList();
         checkGroups(open, first, second);
         checkFence(open);
-        if (!obstacles.isEmpty() || request.getDryRun()) {
+        if (!obstacles.isEmpty() || request.getDryRun() || request.getBeforeFence()) {
             respond();
             return;
         }
@@ -211,13 +211,18 @@ final class Promotion {
         for (Copies.Copy copy : own) {
             Optional<Ends> ends = second.knownEnds(copy.partition()).filter(any -> !isGone);
             whyNotStill(copy, isGone, first, second)
+                    .filter(any -> !request.getBeforeFence())
                     .or(() -> whyNotEqual(copy, ends))
                     .ifPresent(why -> obstacles.add(copy.partition(), why));
             // A position that an application has stored must never meet another record here.
             promoted.addEndOffsets(
                     Math.max(copy.nextOffset(), ends.map(Ends::highWatermark).orElse(0L)));
         }
-        return decided(promoted, copies.isHalted(topic));
+        boolean isComplete = copies.hasReached(topic, second, Ends::highWatermark);
+        return decided(
+                promoted.setCopiedUntilMs(
+                        isComplete ? second.startMillis() : leader.status().copiedUntil(topic)),
+                copies.isHalted(topic));
     }
 
     /** The source may have got a topic since its fence. It would go on to take writes in that one. */
@@ -252,8 +257,10 @@ final class Promotion {
         if (copy.isHalted()) {
             return copy.trouble().filter(any -> !request.getAcceptDifferences());
         }
-        if (ends.filter(known -> copy.hasReached(known.highWatermark()) && copy.nextOffset() == known.highWatermark())
-                .isEmpty()) {
+        if (!request.getBeforeFence()
+                && ends.filter(known ->
+                                copy.hasReached(known.highWatermark()) && copy.nextOffset() == known.highWatermark())
+                        .isEmpty()) {
             return copy.trouble().or(() -> Optional.of("the copy has not reached the end of the source yet"));
         }
         return copy.report()

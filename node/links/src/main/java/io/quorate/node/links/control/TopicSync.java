@@ -113,7 +113,7 @@ record TopicSync(NodeContext node, Source source) {
     private static String problem(Topic topic, Refusal refusal) {
         return "topic \"" + topic.name() + "\": "
                 + (refusal.reason() == Reason.TOPIC_EXISTS
-                        ? "this cluster has a topic of that name; delete that one, or exclude it from the link"
+                        ? "this cluster has a topic of that name; delete the one that you do not need, or use --exclude when you create the link"
                         : refusal.message());
     }
 
@@ -137,7 +137,8 @@ record TopicSync(NodeContext node, Source source) {
             Consumer<Result<Map<String, String>>> answer) {
         while (left.hasNext()) {
             Topic topic = left.next();
-            Result<TopicSettings.Change> translated = settingsOf(selected, topic);
+            Result<TopicSettings.Change> translated =
+                    settingsOf(selected, topic).flatMap(settings -> unlessKeptWouldWin(link, topic, settings));
             if (translated instanceof Result.Refused<TopicSettings.Change> refused) {
                 problems.put(topic.name(), problem(topic, refused.refusal()));
             } else if (change(
@@ -155,6 +156,25 @@ record TopicSync(NodeContext node, Source source) {
             }
         }
         answer.accept(new Result.Ok<>(problems));
+    }
+
+    /** A record that a reversal has kept could replace a value that the other cluster still has. */
+    private Result<TopicSettings.Change> unlessKeptWouldWin(
+            StoredLink link, Topic topic, TopicSettings.Change settings) {
+        boolean hasKept = own(link, topic.name()).stream()
+                .flatMap(linked -> linked.getJoinsList().stream())
+                .anyMatch(join -> join.getKeptCount() > 0);
+        boolean becomesCompacted = node.registry()
+                .topic(topic.name())
+                .filter(state -> !state.settings().asksForCompaction()
+                        && settings.applyTo(state.settings()).asksForCompaction())
+                .isPresent();
+        return hasKept && becomesCompacted
+                ? new Result.Refused<>(
+                        Refusal.of(
+                                Reason.CHANGE_REFUSED,
+                                "the source now compacts it, but one cluster has records that a reversal has kept; delete it here for a new copy"))
+                : new Result.Ok<>(settings);
     }
 
     /** A promotion runs a sync of its own, which may have created the topic a moment ago. */

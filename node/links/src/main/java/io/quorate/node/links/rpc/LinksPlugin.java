@@ -71,8 +71,8 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                 : List.of(
                         gauge(
                                 "quorate_link_copied_until_timestamp_seconds",
-                                "The following topics of a link have all that its source had committed by this time, since 1970; 0 until that is known. Only the metadata leader has it.",
-                                links,
+                                "The following topics of a link have all that its source had committed by this time, since 1970; 0 until that is known. Only the metadata leader has it, and only until the promotion.",
+                                links.stream().filter(link -> !isOver(link)).toList(),
                                 link -> link.getCopiedUntilMs() / 1e3),
                         gauge(
                                 "quorate_link_offsets_behind",
@@ -81,11 +81,17 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                                 LinkDescription::getOffsetsBehind),
                         gauge(
                                 "quorate_link_halted_topics",
-                                "The topics that a link cannot copy any further. Only the metadata leader has it.",
+                                "The topics that a link cannot copy any further, or cannot create. Only the metadata leader has it.",
                                 links,
                                 link -> link.getTopicsList().stream()
-                                        .filter(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED)
-                                        .count()));
+                                                .filter(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED)
+                                                .count()
+                                        + link.getMissingTopicsCount()));
+    }
+
+    /** The time of such a link stands still, which must raise no alert. */
+    private static boolean isOver(LinkDescription link) {
+        return link.getTopicsCount() > 0 && link.getTopicsList().stream().allMatch(topic -> topic.getPromotedMs() > 0);
     }
 
     private static MetricSnapshot gauge(

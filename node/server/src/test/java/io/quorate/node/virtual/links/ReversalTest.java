@@ -9,13 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
-import io.quorate.node.virtual.SecuredCluster;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.queues.api.QueueAdminApi;
+import io.quorate.node.virtual.SecuredCluster;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
@@ -207,6 +209,72 @@ class ReversalTest {
         west.cluster.await("the warning", () -> warningsOf(west).contains("have further records at the source"));
         regions.reverse(west).finish();
         west.cluster.await("the end of the warning", () -> !warningsOf(west).contains("link"));
+    }
+
+    @Test
+    @DisplayName("finds the time of a forced promotion unchanged when the source answers again")
+    void timeOfLoss() {
+        split(0);
+        long untilMillis = west.describe().getCopiedUntilMs();
+
+        west.awaitTrouble("has left behind");
+        regions.run(5_000);
+
+        assertTrue(untilMillis > 0);
+        assertEquals(untilMillis, west.describe().getCopiedUntilMs());
+    }
+
+    @Test
+    @DisplayName(
+            "has a standby that tells the stored time after an election without the source, and no number of groups")
+    void storedTime() {
+        regions.isCut = true;
+        regions.run(2_000);
+        long untilMillis = west.describe().getCopiedUntilMs();
+
+        west.cluster.metadataLeader().crash();
+
+        LinkDescription link = west.awaitTrouble("");
+        assertTrue(0 < link.getCopiedUntilMs() && link.getCopiedUntilMs() <= untilMillis, link::toString);
+        assertEquals(-1, link.getGroups());
+    }
+
+    @Test
+    @DisplayName("lets no compaction follow in a topic with kept records")
+    void keptAndCompacted() {
+        split(0);
+        regions.reverseAndKeep(west).finish();
+
+        west.cluster
+                .<ClusterView.TopicView>askMetadataLeader("compaction", (leader, done) -> leader.api()
+                        .alterTopic(
+                                "orders",
+                                0,
+                                VirtualCluster.valueOf(
+                                        TopicSettings.Change.NONE.with(Map.of("cleanup.policy", "compact"))),
+                                0,
+                                0,
+                                done))
+                .value();
+
+        east.awaitTrouble("delete it here for a new copy");
+        assertFalse(VirtualCluster.valueOf(east.cluster.metadataLeader().api().topic("orders"))
+                .settings()
+                .asksForCompaction());
+    }
+
+    @Test
+    @DisplayName("needs a standby whose source has another id")
+    void itself() {
+        LinkedCluster alone = new LinkedCluster();
+        alone.source.clusterId = alone.cluster.clusterId;
+
+        assertHas(
+                alone.create(request -> request.setStandby(true))
+                        .value()
+                        .getProblemsList()
+                        .toString(),
+                "this cluster itself");
     }
 
     private static String warningsOf(LinkedCluster side) {
