@@ -79,8 +79,8 @@ public final class Comparison {
         }
         QuorateContender quorate = new QuorateContender(root.resolve("bin/quorate"), basePort, settings);
         return switch (parts.get(0)) {
-            case "kafka" -> new KafkaContender(kafka, false, basePort, settings, ofClient);
-            case "kafka-flushed" -> new KafkaContender(kafka, true, basePort, settings, ofClient);
+            case "kafka" -> new KafkaContender(kafka, false, basePort, Contender.NODES, settings, ofClient);
+            case "kafka-flushed" -> new KafkaContender(kafka, true, basePort, Contender.NODES, settings, ofClient);
             case "quorate" -> quorate;
             case "quorate-kafka" -> new KafkaPortContender(quorate, ofClient);
             case "quorate-tls" -> new SecuredContender(quorate);

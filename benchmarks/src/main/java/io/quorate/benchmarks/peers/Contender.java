@@ -87,7 +87,7 @@ public interface Contender extends Nodes {
 
     /** Returns all nodes as {@code ID@ADDRESS}, separated by commas. */
     default String peers() {
-        return IntStream.rangeClosed(1, NODES)
+        return IntStream.rangeClosed(1, count())
                 .mapToObj(node -> node + "@" + peerAddress(node))
                 .collect(Collectors.joining(","));
     }

@@ -12,14 +12,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 
 /**
- * Apache Kafka with three brokers that are also its controllers. All replicas that are in sync acknowledge, at least two.
+ * Apache Kafka with brokers that are also its controllers. All replicas that are in sync acknowledge, at least two.
  *
  * @param libraries the directory with the jars of the broker
  * @param flushes   whether a replica flushes each batch before it acknowledges it. By default Kafka does not.
  * @param more      further settings, as {@code key=value}
  * @param ofClient  further settings of its producers and consumers
  */
-record KafkaContender(Path libraries, boolean flushes, int basePort, List<String> more, Map<String, String> ofClient)
+public record KafkaContender(Path libraries, boolean flushes, int basePort, int count, List<String> more, Map<String, String> ofClient)
         implements Contender {
     private static final String CLUSTER_ID = "Y29tcGFyaXNvbi1rYWZrYQ";
 
@@ -33,12 +33,12 @@ record KafkaContender(Path libraries, boolean flushes, int basePort, List<String
                                 "controller.quorum.voters=" + peers(),
                                 "controller.listener.names=CONTROLLER",
                                 "listeners=PLAINTEXT://" + clientAddress(node) + ",CONTROLLER://" + peerAddress(node),
-                                "min.insync.replicas=" + Math.min(2, NODES),
-                                "transaction.state.log.replication.factor=" + NODES,
-                                "transaction.state.log.min.isr=" + Math.min(2, NODES),
-                                "offsets.topic.replication.factor=" + NODES,
-                                "share.coordinator.state.topic.replication.factor=" + NODES,
-                                "share.coordinator.state.topic.min.isr=" + Math.min(2, NODES),
+                                "min.insync.replicas=" + Math.min(2, count),
+                                "transaction.state.log.replication.factor=" + count,
+                                "transaction.state.log.min.isr=" + Math.min(2, count),
+                                "offsets.topic.replication.factor=" + count,
+                                "share.coordinator.state.topic.replication.factor=" + count,
+                                "share.coordinator.state.topic.min.isr=" + Math.min(2, count),
                                 // All loads of queues then have one coordinator, which stays warm.
                                 "share.coordinator.state.topic.num.partitions=1",
                                 "group.initial.rebalance.delay.ms=0",

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 
 /** Quorate's nodes with their Kafka port open, under Kafka's Java client. */
-record KafkaPortContender(QuorateContender nodes, Map<String, String> ofClient) implements Contender {
+public record KafkaPortContender(QuorateContender nodes, Map<String, String> ofClient) implements Contender {
     @Override
     public List<String> prepare(int node, Path directory) {
         List<String> command = new ArrayList<>(nodes.prepare(node, directory));

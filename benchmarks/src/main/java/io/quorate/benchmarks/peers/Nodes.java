@@ -14,6 +14,10 @@ public interface Nodes {
     /** The nodes listen on the 13 ports above this one. */
     int basePort();
 
+    default int count() {
+        return Contender.NODES;
+    }
+
     default String clientAddress(int node) {
         return "127.0.0.1:" + (basePort() + node);
     }
@@ -23,7 +27,7 @@ public interface Nodes {
     }
 
     default List<String> bootstrap() {
-        return IntStream.rangeClosed(1, Contender.NODES)
+        return IntStream.rangeClosed(1, count())
                 .mapToObj(this::clientAddress)
                 .toList();
     }

@@ -68,7 +68,7 @@ public final class Trial implements AutoCloseable {
 
     /** Starts the nodes, and returns the {@code nanoTime} at which the first one was started. */
     public long start(Nodes contender) throws IOException, InterruptedException {
-        for (int node = 1; node <= Contender.NODES; node++) {
+        for (int node = 1; node <= contender.count(); node++) {
             Path home = Files.createDirectory(homeOf(node));
             List<String> command = new ArrayList<>(WRAPPER);
             command.addAll(contender.prepare(node, home));
@@ -139,7 +139,7 @@ public final class Trial implements AutoCloseable {
         }
     }
 
-    Stream<ProcessHandle> processes() {
+    public Stream<ProcessHandle> processes() {
         return nodes.stream().map(Process::toHandle);
     }
 
