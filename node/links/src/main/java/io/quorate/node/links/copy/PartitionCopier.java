@@ -43,7 +43,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The two checks hold for one leader epoch of the source and one connection, because a fetch is refused after either has
  * changed. The {@link LinkCopier} makes the calls, for many partitions at once. A partition of a fenced link only looks at
- * its log. Event loop only.
+ * its log.
+ *
+ * <p>A partition that is behind makes one fetch early, while its last batches wait for their commit. The answer waits for that
+ * commit too, and keeps its room meanwhile. Event loop only.
  */
 final class PartitionCopier {
     private static final long SHORT_PAUSE_MILLIS = 100;
@@ -80,6 +83,15 @@ final class PartitionCopier {
     /** Whether both checks have passed for the {@link #target}. */
     private boolean isChecked;
 
+    /** The end of the batches that wait for their commit, if the source has more. An early fetch begins there. */
+    private OptionalLong earlyOffset = OptionalLong.empty();
+
+    /** No other step begins until the answer to an early fetch is taken or dropped. */
+    private boolean isFetchingEarly;
+
+    /** Takes the answer that has come before the commit. */
+    private @Nullable Runnable afterCommit;
+
     private String trouble = "";
     private boolean isHalted;
     private OptionalLong stalledSinceNanos = OptionalLong.empty();
@@ -115,11 +127,12 @@ final class PartitionCopier {
 
     /** Whether it waits for the step of this phase. */
     boolean needs(Phase step) {
-        return phase == step && !isBusy && node.loop().clock().nanoTime() - pausedUntilNanos >= 0;
+        return phase == step && !isFetchingEarly && (!isBusy || earlyOffset.isPresent()) && node.loop().clock().nanoTime() - pausedUntilNanos >= 0;
     }
 
     /** The caller answers with the method for the present phase. */
     void begin() {
+        isFetchingEarly = isBusy;
         isBusy = true;
     }
 
@@ -132,7 +145,7 @@ final class PartitionCopier {
     }
 
     long fetchOffset() {
-        return phase == Phase.UNCOMPARED ? progress.state().recordsEnd() - 1 : progress.nextOffset();
+        return phase == Phase.UNCOMPARED ? progress.state().recordsEnd() - 1 : earlyOffset.orElse(progress.nextOffset());
     }
 
     /** Empty until the leader has looked at its log. */
@@ -306,7 +319,11 @@ final class PartitionCopier {
 
     /** @param onFreed runs once, when the batches need no memory of the link any more */
     void onFetched(Result<Fetched> result, Runnable onFreed) {
-        if (result instanceof Result.Ok<Fetched> fetched && phase == Phase.UNCOMPARED) {
+        if (isFetchingEarly && isBusy) {
+            afterCommit = () -> onFetchedEarly(result, onFreed);
+        } else if (isFetchingEarly) {
+            onFetchedEarly(result, onFreed);
+        } else if (result instanceof Result.Ok<Fetched> fetched && phase == Phase.UNCOMPARED) {
             compare(fetched.value(), onFreed);
         } else if (result instanceof Result.Ok<Fetched> fetched) {
             append(fetched.value(), onFreed);
@@ -316,12 +333,32 @@ final class PartitionCopier {
         }
     }
 
+    /** After a refusal or a trim the log ends elsewhere. The batches would then leave a hole, or overlap. */
+    private void onFetchedEarly(Result<Fetched> result, Runnable onFreed) {
+        boolean fits = phase == Phase.READY && fetchOffset() == progress.nextOffset();
+        isFetchingEarly = false;
+        earlyOffset = OptionalLong.empty();
+        if (fits) {
+            begin();
+            onFetched(result, onFreed);
+        } else {
+            onFreed.run();
+            onIdle.run();
+        }
+    }
+
     private void append(Fetched fetched, Runnable onFreed) {
         long startOffset = fetched.ends().startOffset();
         if (fetched.pieces().isEmpty()) {
             onFreed.run();
             trim(startOffset);
             return;
+        }
+        long end = fetched.pieces().get(fetched.pieces().size() - 1).nextOffset();
+        // At the end of the source, an early fetch would bring a few records, and delay those after them by a commit.
+        if (fetched.ends().stableOffset() > end) {
+            earlyOffset = OptionalLong.of(end);
+            onIdle.run();
         }
         LinkStep copy = new LinkStep.Copy(number(), progress.nextOffset(), fetched.pieces());
         node.partitions().link(name, copy, result -> {
@@ -419,6 +456,11 @@ final class PartitionCopier {
     private void goTo(Phase next) {
         phase = next;
         isBusy = false;
-        onIdle.run();
+        if (!isFetchingEarly) {
+            earlyOffset = OptionalLong.empty();
+        }
+        Runnable waiting = afterCommit;
+        afterCommit = null;
+        (waiting == null ? onIdle : waiting).run();
     }
 }

@@ -63,7 +63,11 @@ final class LinkedCluster {
     final ModelSource source;
 
     LinkedCluster() {
-        this(new VirtualCluster(3), ModelSource::seenFrom);
+        this(new VirtualCluster(3));
+    }
+
+    LinkedCluster(VirtualCluster cluster) {
+        this(cluster, ModelSource::seenFrom);
     }
 
     LinkedCluster(VirtualCluster cluster, VirtualCluster other, BooleanSupplier isReachable) {

@@ -183,6 +183,12 @@ final class ModelSource {
 
     long lostConnections;
 
+    /** Sees the offsets of each fetch when it is sent. */
+    Consumer<Collection<Long>> onFetch = offsets -> {};
+
+    /** Gets each answer to a fetch, which it may hold back. */
+    Consumer<Runnable> deliverFetch = Runnable::run;
+
     /** Runs between the reading of the groups and the next call. */
     Runnable afterGroups = () -> {};
 
@@ -340,6 +346,7 @@ final class ModelSource {
                 int maxBytes,
                 int waitMillis,
                 Consumer<Map<Partition, Result<Fetched>>> answer) {
+            onFetch.accept(offsets.values());
             boolean waits = offsets.entrySet().stream()
                     .allMatch(each -> logOf(each.getKey()) instanceof Result.Ok<Log> log
                             && log.value().stable() == each.getValue());
@@ -349,7 +356,7 @@ final class ModelSource {
                         long[] leftBytes = {maxBytes};
                         return atLeaders(offsets.keySet(), (target, log) -> fetch(log, offsets.get(target), leftBytes));
                     },
-                    answer);
+                    holdingBack(deliverFetch, answer));
         }
 
         private Result<Fetched> fetch(Log log, long offset, long[] leftBytes) {
