@@ -81,6 +81,7 @@ public final class VirtualCluster {
     public DiskLimits disk;
     public LogStoreConfig logStore = LOG_STORE;
     public int housekeepingMillis = HOUSEKEEPING_MILLIS;
+    public long maxInflightBytes = MAX_INFLIGHT_BYTES;
 
     /** None by default. With the short tails, a read then meets the disk and its faults. The simulator has a cache. */
     public long cacheBytes;
@@ -143,7 +144,7 @@ public final class VirtualCluster {
                 disk,
                 housekeepingMillis,
                 MAX_BATCH_BYTES,
-                MAX_INFLIGHT_BYTES,
+                maxInflightBytes,
                 maxTailBytes + cacheBytes,
                 cacheBytes,
                 NodeSettings.DEFAULT_MAX_EVENT_BYTES,

@@ -25,8 +25,10 @@ public final class FetchRoom {
         this.limitBytes = limitBytes;
     }
 
-    int fetchBytes() {
-        return (int) Math.max(MIN_FETCH_BYTES, Math.min(MAX_FETCH_BYTES, limitBytes / FETCHES));
+    /** @param isBehind whether the source is known to have more. Each fetch costs a round trip in which no record travels */
+    int fetchBytes(boolean isBehind) {
+        long usual = Math.min(MAX_FETCH_BYTES, limitBytes / FETCHES);
+        return (int) Math.max(MIN_FETCH_BYTES, isBehind ? 2 * usual : usual);
     }
 
     /**

@@ -29,7 +29,7 @@ public final class LinkCopier {
     private static final int FETCHES_PER_BROKER = 4;
     private static final int WAIT_MILLIS = 250;
 
-    /** The wait of a fetch while others wait for its room. */
+    /** The wait of a fetch while others wait for its room, or will need its connection. */
     private static final int SHORT_WAIT_MILLIS = 20;
 
     private final NodeContext node;
@@ -130,7 +130,7 @@ public final class LinkCopier {
     }
 
     private void fetch(int broker, List<PartitionCopier> ready) {
-        int maxBytes = fetchBytes();
+        int maxBytes = fetchBytes(ready.stream().anyMatch(PartitionCopier::isBehind));
         // The first batch of an answer may exceed its limit.
         long takenBytes = Math.max(maxBytes, largestBatchBytes(ready));
         if (openFetches.getOrDefault(broker, 0) == FETCHES_PER_BROKER
@@ -138,14 +138,16 @@ public final class LinkCopier {
                 || !room.take(takenBytes, wake)) {
             return;
         }
-        openFetches.merge(broker, 1, Integer::sum);
+        boolean isLast = openFetches.merge(broker, 1, Integer::sum) == FETCHES_PER_BROKER;
+        boolean isInTheWay =
+                room.isScarce() || (isLast && partitions.values().stream().anyMatch(PartitionCopier::isCommitting));
         Map<Target, Long> offsets = new LinkedHashMap<>();
         for (PartitionCopier each : ready) {
             each.begin();
             offsets.put(each.target(), each.fetchOffset());
             moveToEnd(each);
         }
-        source.fetch(offsets, maxBytes, room.isScarce() ? SHORT_WAIT_MILLIS : WAIT_MILLIS, answers -> {
+        source.fetch(offsets, maxBytes, isInTheWay ? SHORT_WAIT_MILLIS : WAIT_MILLIS, answers -> {
             openFetches.merge(broker, -1, Integer::sum);
             deliver(ready, answers, takenBytes);
         });
@@ -180,9 +182,10 @@ public final class LinkCopier {
         }
     }
 
-    private int fetchBytes() {
+    private int fetchBytes(boolean isBehind) {
+        int bytes = room.fetchBytes(isBehind);
         long rate = link.getMaxBytesPerSecond();
-        return rate == 0 ? room.fetchBytes() : (int) Math.min(room.fetchBytes(), Math.max(1, rate / 4));
+        return rate == 0 ? bytes : (int) Math.min(bytes, Math.max(1, rate / 4));
     }
 
     /** A linked topic has the source's limit. */

@@ -76,6 +76,7 @@ final class PartitionCopier {
 
     private Phase phase = Phase.NEW;
     private boolean isBusy;
+    private boolean isCommitting;
     private long pausedUntilNanos;
     private LinkProgress progress = new LinkProgress(LinkState.NONE, 0, 0, 0);
     private @Nullable Target target;
@@ -134,6 +135,16 @@ final class PartitionCopier {
     void begin() {
         isFetchingEarly = isBusy;
         isBusy = true;
+    }
+
+    /** Whether batches wait for their commit. */
+    boolean isCommitting() {
+        return isCommitting;
+    }
+
+    /** Whether the source has more than those batches. */
+    boolean isBehind() {
+        return earlyOffset.isPresent();
     }
 
     Target target() {
@@ -354,6 +365,7 @@ final class PartitionCopier {
             trim(startOffset);
             return;
         }
+        isCommitting = true;
         long end = fetched.pieces().get(fetched.pieces().size() - 1).nextOffset();
         // At the end of the source, an early fetch would bring a few records, and delay those after them by a commit.
         if (fetched.ends().stableOffset() > end) {
@@ -456,6 +468,7 @@ final class PartitionCopier {
     private void goTo(Phase next) {
         phase = next;
         isBusy = false;
+        isCommitting = false;
         if (!isFetchingEarly) {
             earlyOffset = OptionalLong.empty();
         }

@@ -13,8 +13,13 @@ import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.links.ModelSource.Kind;
 import io.quorate.raft.RaftConfig;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -25,12 +30,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("A linked partition whose batches wait for their commit")
 class EarlyFetchTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+    /** A fetch has a sixteenth of a node's bytes in flight, which is 64 KiB here. */
     private static final int RECORDS_PER_FETCH = 8;
 
     /** A leader has only one record uncommitted, so the records of a fetch take several commits. */
     private static final RaftConfig RAFT = new RaftConfig(20, 3, 64 << 10, 256 << 10, 8, 10 << 10, 64 << 10);
 
-    private final LinkedCluster linked = new LinkedCluster(new VirtualCluster(3, RAFT));
+    private final LinkedCluster linked = new LinkedCluster(withRoomForEightFetches());
     private final VirtualCluster cluster = linked.cluster;
 
     /** For each fetch, how far it began beyond the committed end. */
@@ -38,9 +45,16 @@ class EarlyFetchTest {
 
     private int batchesUntilRefusal = Integer.MAX_VALUE;
 
+    private static VirtualCluster withRoomForEightFetches() {
+        VirtualCluster cluster = new VirtualCluster(3, RAFT);
+        cluster.maxInflightBytes = 1 << 20;
+        IntStream.rangeClosed(1, 3).forEach(node -> cluster.configure(node, 3, false));
+        return cluster;
+    }
+
     @BeforeEach
     void follow() {
-        // The nodes then have room for two fetches.
+        // Each fetch takes room for the largest batch.
         linked.source.create("orders", 1).settings.put("max.message.bytes", "10000");
         cluster.all().forEach(node -> node.sources()
                 .node()
@@ -49,12 +63,12 @@ class EarlyFetchTest {
                         ? Optional.of(Refusal.of(Reason.DISK_FULL, "the namespace is full"))
                         : Optional.empty()));
         linked.follow();
-        linked.source.onFetch = offsets -> offsets.forEach(offset -> leads.add(offset - committedEnd()));
+        linked.source.onFetch = offsets -> offsets.forEach(offset -> leads.add(offset - committedEnd(ORDERS)));
     }
 
-    private long committedEnd() {
+    private long committedEnd(TopicPartition partition) {
         return cluster.all().stream()
-                .mapToLong(node -> VirtualCluster.marks(node, ORDERS).highWatermark())
+                .mapToLong(node -> VirtualCluster.marks(node, partition).highWatermark())
                 .max()
                 .orElseThrow();
     }
@@ -75,11 +89,11 @@ class EarlyFetchTest {
     }
 
     @Test
-    @DisplayName("fetches once more meanwhile, if the source has more")
+    @DisplayName("fetches once more meanwhile, and twice as much, if the source has more")
     void fetchesEarly() {
-        copy(5 * RECORDS_PER_FETCH);
+        copy(10 * RECORDS_PER_FETCH);
 
-        assertEquals(RECORDS_PER_FETCH, longestLead(), leads::toString);
+        assertEquals(2 * RECORDS_PER_FETCH, longestLead(), leads::toString);
     }
 
     @Test
@@ -124,11 +138,47 @@ class EarlyFetchTest {
         early.forEach(Runnable::run);
         cluster.run(1_000);
 
-        assertEquals(0, committedEnd());
+        assertEquals(0, committedEnd(ORDERS));
         linked.source.onFetch = offsets -> linked.source.deliverFetch = Runnable::run;
         linked.source.mayRead = true;
         linked.awaitCopied();
         linked.assertEqual("orders", 0);
+    }
+
+    @Test
+    @DisplayName("finds a connection soon afterwards, though other partitions wait for records on all of them")
+    void findsConnection() {
+        // Each node leads six of them, and their commits end one after the other.
+        List<TopicPartition> partitions = IntStream.range(0, 18)
+                .mapToObj(number -> new TopicPartition("topic" + number, 0))
+                .toList();
+        partitions.forEach(each -> linked.source.create(each.topic(), 1).settings.put("max.message.bytes", "10000"));
+        linked.source.onFetch = offsets -> {};
+        linked.awaitCopied();
+        cluster.awaitLastingLeaders();
+        cluster.all().forEach(node -> node.slowDisk(2_000_000));
+        Set<Long> asked = new TreeSet<>();
+        linked.source.onFetch = asked::addAll;
+        // The end of each log tells its fetches from the others.
+        for (int number = 0; number < partitions.size(); number++) {
+            ModelSource.Log log = linked.source.log(partitions.get(number).topic(), 0);
+            IntStream.range(0, 100 * (number + 1)).forEach(any -> log.add(Kind.MARKER, "", ""));
+            IntStream.rangeClosed(0, number / 3).forEach(any -> log.add(Kind.COMMITTED, "k", "x".repeat(8_200)));
+        }
+
+        Map<TopicPartition, Integer> waitedMillis = new HashMap<>();
+        for (int millis = 0; millis < 1_500; millis += 5) {
+            cluster.run(5);
+            for (TopicPartition each : partitions) {
+                long end = linked.source.log(each.topic(), 0).next;
+                if (committedEnd(each) == end) {
+                    waitedMillis.merge(each, asked.contains(end) ? 0 : 5, Integer::sum);
+                }
+            }
+        }
+
+        assertEquals(partitions.size(), waitedMillis.size());
+        assertTrue(Collections.max(waitedMillis.values()) <= 70, waitedMillis::toString);
     }
 
     private static boolean isLeader(VirtualNode node) {
