@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 final class DelayingRelay implements AutoCloseable {
     private static final Duration ONE_WAY = Duration.ofMillis(50);
 
-    /** Linux lets a send buffer grow to this size by default. */
-    private static final int WINDOW_BYTES = 4 << 20;
+    /** Linux lets a send buffer grow to 4 MiB by default, of which about this much is under way. */
+    private static final int WINDOW_BYTES = 3 << 20;
 
     private static final int CHUNK_BYTES = 128 << 10;
 
