@@ -59,10 +59,14 @@ final class CopiedTopic implements AutoCloseable {
         transactional.initTransactions();
         reader = new KafkaConsumer<>(
                 Map.of(
-                        "bootstrap.servers", clusters.targetAddresses,
-                        "auto.offset.reset", "earliest",
-                        "allow.auto.create.topics", false,
-                        "reconnect.backoff.max.ms", 100),
+                        "bootstrap.servers",
+                        clusters.targetAddresses,
+                        "auto.offset.reset",
+                        "earliest",
+                        "allow.auto.create.topics",
+                        false,
+                        "reconnect.backoff.max.ms",
+                        100),
                 new ByteArrayDeserializer(),
                 new ByteArrayDeserializer());
         reader.assign(partitions);
@@ -89,7 +93,6 @@ final class CopiedTopic implements AutoCloseable {
     }
 
     /** A record that fails is missed by {@link #readAll}. */
-    @SuppressWarnings("FutureReturnValueIgnored")
     private void send(KafkaProducer<byte[], byte[]> producer, long dueNanos) {
         ByteBuffer value = ByteBuffer.allocate(Load.RECORD_BYTES).putInt(sent).putLong(dueNanos);
         value.put(TEXT, sent % (TEXT.length / Load.RECORD_BYTES) * Load.RECORD_BYTES, value.remaining());
@@ -120,8 +123,11 @@ final class CopiedTopic implements AutoCloseable {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** Returns the sorted delays in ms. Each counts from the time at which its record was due, so a stall counts for all. */
-    double[] delays(int perSecond, Duration length, Runnable afterFirstTenth) {
+    /**
+     * Returns the sorted delays in ms. Each counts from the time at which its record was due, so a stall counts for all. The first
+     * fifth of the records only wakes the clusters.
+     */
+    double[] delays(int perSecond, Duration length, Runnable afterFirstFifth) {
         int count = (int) (perSecond * length.toMillis() / 1_000);
         int end = sent + count;
         long start = System.nanoTime();
@@ -132,15 +138,15 @@ final class CopiedTopic implements AutoCloseable {
                     LockSupport.parkNanos(due - System.nanoTime());
                 }
                 send(steady, due);
-                if (record == count / 10) {
-                    afterFirstTenth.run();
+                if (record == count / 5) {
+                    afterFirstFifth.run();
                 }
             }
         });
         DoubleStream.Builder delays = DoubleStream.builder();
         readUpTo(end, delays);
         writer.join();
-        return delays.build().sorted().toArray();
+        return delays.build().skip(count / 5).sorted().toArray();
     }
 
     /** Reads the copy to its end, and fails if it lacks a record. Returns the number of repeated records so far. */
@@ -181,7 +187,8 @@ final class CopiedTopic implements AutoCloseable {
                 .get()
                 .entrySet()
                 .stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, end -> end.getValue().offset()));
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, end -> end.getValue().offset()));
     }
 
     @Override

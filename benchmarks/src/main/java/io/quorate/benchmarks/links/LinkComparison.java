@@ -5,6 +5,7 @@ import io.quorate.benchmarks.peers.Comparison;
 import io.quorate.benchmarks.peers.Contender;
 import io.quorate.benchmarks.peers.Load;
 import io.quorate.benchmarks.peers.Trial;
+import io.quorate.client.link.LinkInfo;
 import io.quorate.client.link.Promotion;
 import io.quorate.client.measure.ProcessorTimes;
 import java.io.IOException;
@@ -212,19 +213,32 @@ public final class LinkComparison {
 
         private Map<String, Double> failover() throws ExecutionException, InterruptedException {
             awaitQuiet();
-            int leader = clusters.quorate.admin().describeTopic(topic.name).partitions().get(0).leaderId();
+            int leader = clusters.quorate
+                    .admin()
+                    .describeTopic(topic.name)
+                    .partitions()
+                    .get(0)
+                    .leaderId();
             double[] delays = topic.delays(2_000, turn, () -> clusters.target.kill(leader));
             clusters.target.restart(leader);
-            Contender.await("all replicas", Contender.LEADER_POLL, () -> clusters
-                    .targetAdmin
-                    .describeTopics(List.of(topic.name))
-                    .allTopicNames()
-                    .get()
-                    .values()
-                    .stream()
-                    .flatMap(described -> described.partitions().stream())
-                    .allMatch(partition -> partition.isr().size() == Contender.NODES
-                            && partition.leader().id() == partition.replicas().get(0).id()));
+            Contender.await(
+                    "all replicas",
+                    Contender.LEADER_POLL,
+                    () ->
+                            clusters
+                                    .targetAdmin
+                                    .describeTopics(List.of(topic.name))
+                                    .allTopicNames()
+                                    .get()
+                                    .values()
+                                    .stream()
+                                    .flatMap(described -> described.partitions().stream())
+                                    .allMatch(partition -> partition.isr().size() == Contender.NODES
+                                            && partition.leader().id()
+                                                    == partition
+                                                            .replicas()
+                                                            .get(0)
+                                                            .id()));
             return Map.of("pause, ms", delays[delays.length - 1]);
         }
 
@@ -240,7 +254,7 @@ public final class LinkComparison {
             commitEnds(groups);
             topic.readAll();
             Contender.await("the first copy of the groups", Contender.LEADER_POLL, () -> {
-                var link = clusters.quorate.links().describe(topic.name);
+                LinkInfo link = clusters.quorate.links().describe(topic.name);
                 return link.groups() == count && link.copiedUntil().isPresent();
             });
             topic.appendToEach();
@@ -268,13 +282,19 @@ public final class LinkComparison {
             Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
             ends.forEach((partition, end) -> positions.put(partition, new OffsetAndMetadata(end)));
             for (String group : groups) {
-                clusters.sourceAdmin.alterConsumerGroupOffsets(group, positions).all().get();
+                clusters.sourceAdmin
+                        .alterConsumerGroupOffsets(group, positions)
+                        .all()
+                        .get();
             }
             return ends;
         }
 
         private void awaitPromotion(Promotion promotion) throws ExecutionException, InterruptedException {
-            Contender.await("the promotion", Contender.LEADER_POLL, () -> clusters.quorate.links().promote(topic.name, promotion).done());
+            Contender.await("the promotion", Contender.LEADER_POLL, () -> clusters.quorate
+                    .links()
+                    .promote(topic.name, promotion)
+                    .done());
         }
 
         void print(Series first) {
@@ -283,9 +303,15 @@ public final class LinkComparison {
                         .mapToObj(round -> first.figure(round, figure) / figure(round, figure))
                         .filter(Double::isFinite)
                         .toList();
-                System.out.println("| " + String.join(" | ", load, log, figure,
-                        Comparison.cell(rounds, round -> round.getOrDefault(figure, Double.NaN), "%,.1f"),
-                        ratios.isEmpty() || equals(first) ? "" : Comparison.cell(ratios, each -> each, "%.2f")) + " |");
+                System.out.println("| "
+                        + String.join(
+                                " | ",
+                                load,
+                                log,
+                                figure,
+                                Comparison.cell(rounds, round -> round.getOrDefault(figure, Double.NaN), "%,.1f"),
+                                ratios.isEmpty() || equals(first) ? "" : Comparison.cell(ratios, each -> each, "%.2f"))
+                        + " |");
             }
         }
 

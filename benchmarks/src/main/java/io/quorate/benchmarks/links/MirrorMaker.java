@@ -25,7 +25,6 @@ record MirrorMaker(Path root, String log, String topic, String source, List<Stri
             "quorate.producer.buffer.memory=134217728",
             "quorate.producer.max.request.size=4194304",
             "quorate.producer.send.buffer.bytes=-1",
-            "SOURCE.consumer.max.partition.fetch.bytes=16777216",
             "SOURCE.consumer.max.poll.records=5000",
             "SOURCE.consumer.receive.buffer.bytes=-1");
 
@@ -56,6 +55,8 @@ record MirrorMaker(Path root, String log, String topic, String source, List<Stri
             settings.addAll(TUNING);
             // Each load gets the settings that suit it best.
             settings.add("quorate.producer.compression.type=" + (topic.startsWith("backlog") ? "lz4" : "none"));
+            settings.add(
+                    "SOURCE.consumer.max.partition.fetch.bytes=" + (topic.startsWith("far") ? 50_000_000 : 16 << 20));
             settings.add("quorate.producer.linger.ms=" + (topic.startsWith("delay") ? 0 : 20));
         }
         settings.addAll(parts.subList(1, parts.size()));

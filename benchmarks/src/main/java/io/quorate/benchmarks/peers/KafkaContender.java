@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
  * @param more      further settings, as {@code key=value}
  * @param ofClient  further settings of its producers and consumers
  */
-public record KafkaContender(Path libraries, boolean flushes, int basePort, int count, List<String> more, Map<String, String> ofClient)
+public record KafkaContender(
+        Path libraries, boolean flushes, int basePort, int count, List<String> more, Map<String, String> ofClient)
         implements Contender {
     private static final String CLUSTER_ID = "Y29tcGFyaXNvbi1rYWZrYQ";
 

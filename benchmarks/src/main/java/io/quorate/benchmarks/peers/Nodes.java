@@ -27,8 +27,6 @@ public interface Nodes {
     }
 
     default List<String> bootstrap() {
-        return IntStream.rangeClosed(1, count())
-                .mapToObj(this::clientAddress)
-                .toList();
+        return IntStream.rangeClosed(1, count()).mapToObj(this::clientAddress).toList();
     }
 }

@@ -128,7 +128,10 @@ final class PartitionCopier {
 
     /** Whether it waits for the step of this phase. */
     boolean needs(Phase step) {
-        return phase == step && !isFetchingEarly && (!isBusy || earlyOffset.isPresent()) && node.loop().clock().nanoTime() - pausedUntilNanos >= 0;
+        return phase == step
+                && !isFetchingEarly
+                && (!isBusy || earlyOffset.isPresent())
+                && node.loop().clock().nanoTime() - pausedUntilNanos >= 0;
     }
 
     /** The caller answers with the method for the present phase. */
@@ -156,7 +159,9 @@ final class PartitionCopier {
     }
 
     long fetchOffset() {
-        return phase == Phase.UNCOMPARED ? progress.state().recordsEnd() - 1 : earlyOffset.orElse(progress.nextOffset());
+        return phase == Phase.UNCOMPARED
+                ? progress.state().recordsEnd() - 1
+                : earlyOffset.orElse(progress.nextOffset());
     }
 
     /** Empty until the leader has looked at its log. */

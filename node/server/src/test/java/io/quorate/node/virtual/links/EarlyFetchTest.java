@@ -4,9 +4,9 @@ package io.quorate.node.virtual.links;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
@@ -128,7 +128,8 @@ class EarlyFetchTest {
         write(2 * RECORDS_PER_FETCH);
         cluster.await("the early fetch", () -> !early.isEmpty());
         linked.source.mayRead = false;
-        cluster.await("another leader", () -> cluster.all().stream().anyMatch(node -> node != leader && isLeader(node)));
+        cluster.await(
+                "another leader", () -> cluster.all().stream().anyMatch(node -> node != leader && isLeader(node)));
         cluster.run(1_000);
         cluster.network().heal(leader.id());
         cluster.awaitLastingLeaders();
@@ -152,7 +153,8 @@ class EarlyFetchTest {
         List<TopicPartition> partitions = IntStream.range(0, 18)
                 .mapToObj(number -> new TopicPartition("topic" + number, 0))
                 .toList();
-        partitions.forEach(each -> linked.source.create(each.topic(), 1).settings.put("max.message.bytes", "10000"));
+        partitions.forEach(
+                each -> linked.source.create(each.topic(), 1).settings.put("max.message.bytes", "10000"));
         linked.source.onFetch = offsets -> {};
         linked.awaitCopied();
         cluster.awaitLastingLeaders();
