@@ -7,6 +7,7 @@ import io.quorate.sim.run.Simulation;
 import io.quorate.sim.run.SimulationFailure;
 import io.quorate.sim.scenario.Plot;
 import io.quorate.sim.scenario.Scenario;
+import io.quorate.sim.soak.LinkSeeds;
 import io.quorate.sim.soak.QueueSeeds;
 import io.quorate.sim.soak.Replay;
 import io.quorate.sim.soak.Soak;
@@ -36,6 +37,8 @@ import java.nio.file.Path;
  *                         or an expected rare state was not reached
  *   queue-soak ...        the same, with seeds that all have queues
  *   queues SEED           runs a seed of that soak, and prints its timeline
+ *   link-soak ...         the same, with seeds that all have a link
+ *   links SEED            runs a seed of that soak, and prints its timeline
  * </pre>
  */
 public final class SimulationMain {
@@ -71,7 +74,8 @@ public final class SimulationMain {
             case "storm" ->
                 System.out.println(ElectionStorm.run(Long.decode(arguments[1]), Integer.parseInt(arguments[2])));
             case "queues" -> System.out.println(QueueSeeds.describe(Long.decode(arguments[1])));
-            case "soak", "queue-soak" -> {
+            case "links" -> System.out.println(LinkSeeds.describe(Long.decode(arguments[1])));
+            case "soak", "queue-soak", "link-soak" -> {
                 Soak.Options options = new Soak.Options(
                         Integer.parseInt(arguments[1]),
                         arguments.length > 2 ? Long.decode(arguments[2]) : 1,
@@ -79,7 +83,11 @@ public final class SimulationMain {
                                 ? Integer.parseInt(arguments[3])
                                 : Runtime.getRuntime().availableProcessors(),
                         Path.of(arguments.length > 4 ? arguments[4] : "soak"),
-                        arguments[0].equals("queue-soak"));
+                        switch (arguments[0]) {
+                            case "queue-soak" -> Soak.Kind.QUEUES;
+                            case "link-soak" -> Soak.Kind.LINKS;
+                            default -> Soak.Kind.MIXED;
+                        });
                 System.exit(Soak.run(options, System.out) ? 0 : 1);
             }
 

@@ -22,6 +22,7 @@
  *   <li>{@code transaction}: do transactions keep their promises?
  *   <li>{@code fault}: what fails, and when?
  *   <li>{@code run}: how does one run go from start to end?
+ *   <li>{@code link}: do links keep their promises?
  *   <li>{@code soak}: how are failing seeds found and shortened?
  * </ol>
  */

@@ -329,7 +329,26 @@ public enum RareState {
     QUEUE_RESTATED_IN_PARTS(60),
     QUEUE_STARTED_FROM_SNAPSHOT(60),
     QUEUE_TRIMMED_ITS_TOPIC(60),
-    QUEUE_MET_BREAK(1_000);
+    QUEUE_MET_BREAK(1_000),
+
+    // Runs with links.
+    LINK_HALTED(100),
+    HALTED_TOPIC_DELETED(1_000),
+    SOURCE_TRIMMED_BEFORE_COPY(100),
+    COPY_COMPACTED(100),
+    COPY_MAY_LACK_TOMBSTONES(400),
+    LINK_COMMAND_INTERRUPTED(100),
+    LINK_COMMAND_REFUSED(100),
+    PROMOTION_WAITED(100),
+    PROMOTED_DURING_FAULTS(100),
+    FORCE_LOST_RECORDS(100),
+    FORCE_REPEATED_WORK(100),
+    QUEUE_PASSED_FORCED_HOLE(400),
+    LINK_REVERSED(100),
+    LINK_REVERSED_TWICE(400),
+    REVERSAL_KEPT_RECORDS(400),
+    REVERSAL_COPIED_ANEW(400),
+    FENCE_ENDED_BY_FORCE(400);
 
     private final int surelyMetBy;
 
@@ -343,12 +362,17 @@ public enum RareState {
 
     /** Whether only the runs with an operator reach this state. Those reach no earlier one. */
     public boolean needsOperator() {
-        return compareTo(OPERATOR_WAS_REFUSED) >= 0 && !needsQueues();
+        return compareTo(OPERATOR_WAS_REFUSED) >= 0 && compareTo(JOB_ACCEPTED) < 0;
     }
 
     /** Whether this is a state of queues. Only seeds that all have queues must reach it. */
     public boolean needsQueues() {
-        return compareTo(JOB_ACCEPTED) >= 0;
+        return compareTo(JOB_ACCEPTED) >= 0 && !needsLinks();
+    }
+
+    /** Whether only the runs with links reach this state. */
+    public boolean needsLinks() {
+        return compareTo(LINK_HALTED) >= 0;
     }
 
     /** The number of seeds that must reach this state at least once. If they do not, the state is untested. */

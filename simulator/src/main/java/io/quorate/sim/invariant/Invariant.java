@@ -216,6 +216,22 @@ public enum Invariant {
     ROWS_FIT_THEIR_ROOM,
     /** After the faults all records of a queue get finished, and a waiting worker gets a due one promptly. */
     DUE_JOBS_FLOW,
+    /** A link's copy has the committed records of its source at their offsets, and no others. */
+    COPY_EQUALS_SOURCE,
+    /** A copy has all records and offsets of groups that its source had at the time that the link names. */
+    COPIED_UNTIL_IS_TRUE,
+    /** A link halts if its source has lost copied records, and for no other reason. The copy keeps those records. */
+    CHANGED_HISTORY_HALTS,
+    /** A planned promotion loses no record, and a reversal saves each that a forced one has lost. */
+    PROMOTION_LOSES_NOTHING,
+    /** Unless a promotion is forced, only one of the link and the producers of the two clusters writes a partition. */
+    ONE_WRITER,
+    /** After a forced promotion, no offset has one record at the source and another at the copy. */
+    NO_OFFSET_IS_GIVEN_TWICE,
+    /** A copied group is not ahead of its input or its output. Without force, it makes no output twice. */
+    CONSUMED_INPUT_HAS_OUTPUT,
+    /** After the faults, links catch up, and promotions and reversals finish. */
+    LINKS_FINISH,
     /** A node gives no impossible answer, such as calling a valid request invalid. */
     ANSWER_PLAUSIBLE,
     /** While a majority is healthy and connected, writes are committed within a bounded time. */

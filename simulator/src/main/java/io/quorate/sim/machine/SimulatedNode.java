@@ -162,15 +162,20 @@ public final class SimulatedNode implements Machine {
     }
 
     private static NodeSettings settings(NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins) {
-        return settings(id, nodes, options, joins, SCRUB);
+        return settings(CLUSTER_ID, id, nodes, options, joins, SCRUB);
     }
 
     static NodeSettings settings(
-            NodeId id, List<NodeId> nodes, SimulationOptions options, boolean joins, ScrubSettings scrub) {
+            String clusterId,
+            NodeId id,
+            List<NodeId> nodes,
+            SimulationOptions options,
+            boolean joins,
+            ScrubSettings scrub) {
         SortedMap<NodeId, String> addresses = new TreeMap<>();
         nodes.forEach(node -> addresses.put(node, peerAddress(node)));
         return new NodeSettings(
-                CLUSTER_ID,
+                clusterId,
                 id,
                 addresses,
                 "client-" + id + ":7400",
@@ -219,7 +224,7 @@ public final class SimulatedNode implements Machine {
 
     /** Gives the node a zone, and the default pace of scrubbing. It must be in service. */
     public void placeIn(String zone, int replaceVoterAfterMillis) {
-        settings = settings(
+        settings = settings(CLUSTER_ID,
                         id,
                         List.copyOf(settings.peerAddresses().keySet()),
                         options,

@@ -18,12 +18,14 @@ import io.quorate.node.cluster.security.SecuritySetup;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.door.Door;
 import io.quorate.node.groups.coordinator.GroupSettings;
+import io.quorate.node.links.source.LinkSources;
 import io.quorate.node.queues.admin.QueueLimits;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.hosting.ReplicaFacts;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.repair.ScrubSettings;
+import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.raft.Prng;
@@ -41,6 +43,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -52,6 +55,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UncheckedNode implements Machine {
     private static final int DISK_MICROS_MAX = 2_000;
+    private static final int SLOW_DISK_MICROS_MAX = 100_000;
 
     /** Two partitions show as much as eight, at a fraction of the cost. */
     private static final GroupSettings GROUPS = new GroupSettings(
@@ -87,7 +91,10 @@ public final class UncheckedNode implements Machine {
     private ReplicaObserver observer = ReplicaObserver.NONE;
     private SimulatedDisk disk;
     private Optional<SimulatedBucket> bucket = Optional.empty();
+    private Function<EventLoop, LinkSources> sources = loop -> LinkSources.NONE;
     private boolean diskHangs;
+    private boolean isFrozen;
+    private int diskMicrosMax = DISK_MICROS_MAX;
     private @Nullable NodeThreads threads;
     private @Nullable NodeRuntime runtime;
     private @Nullable Reporter reporter;
@@ -98,6 +105,7 @@ public final class UncheckedNode implements Machine {
 
     /** @param scrubs whether the node looks for rot each second */
     public UncheckedNode(
+            String clusterId,
             NodeId id,
             List<NodeId> founders,
             SimulationOptions options,
@@ -108,8 +116,8 @@ public final class UncheckedNode implements Machine {
         List<NodeId> all =
                 Stream.concat(founders.stream(), Stream.of(id)).distinct().toList();
         ScrubSettings scrub = scrubs ? SimulatedNode.SCRUB : ScrubSettings.DEFAULT;
-        this.joining = SimulatedNode.settings(id, all, options, true, scrub);
-        this.settings = founders.contains(id) ? SimulatedNode.settings(id, founders, options, false, scrub) : joining;
+        this.joining = SimulatedNode.settings(clusterId, id, all, options, true, scrub);
+        this.settings = founders.contains(id) ? SimulatedNode.settings(clusterId, id, founders, options, false, scrub) : joining;
         this.time = time;
         this.network = network;
         this.prng = prng;
@@ -161,6 +169,11 @@ public final class UncheckedNode implements Machine {
     /** Gives the node an archive, from its next start on. */
     public void archiveInto(SimulatedBucket shared) {
         bucket = Optional.of(shared);
+    }
+
+    /** Lets the node's links call these sources, from its next start on. */
+    public void call(Function<EventLoop, LinkSources> sourcesOfLoop) {
+        sources = sourcesOfLoop;
     }
 
     public boolean isUp() {
@@ -224,7 +237,7 @@ public final class UncheckedNode implements Machine {
                         PartitionLog::new,
                         UnaryOperator.identity()),
                 SecuritySetup.NONE,
-                Plugins.with(groups, transactions, queues));
+                Plugins.calling(sources.apply(loop), Plugins.with(groups, transactions, queues)));
         runtime = started;
         door = null;
         if (bucket.isPresent()) {
@@ -271,6 +284,26 @@ public final class UncheckedNode implements Machine {
         }
     }
 
+    /** Lets each operation of the disk take many times as long, or ends that. */
+    public void slowDisk(boolean isSlow) {
+        diskMicrosMax = isSlow ? SLOW_DISK_MICROS_MAX : DISK_MICROS_MAX;
+    }
+
+    /** Stops all threads as SIGSTOP does. The node must be up. */
+    public void freeze() {
+        if (!isFrozen) {
+            isFrozen = true;
+            Objects.requireNonNull(threads).pause();
+        }
+    }
+
+    public void thaw() {
+        if (isFrozen) {
+            isFrozen = false;
+            Objects.requireNonNull(threads).resume();
+        }
+    }
+
     /** Whether a write waits for a disk that hangs. */
     public boolean isStalled() {
         return diskHangs && Objects.requireNonNull(threads).flush().overdueNanos() > 0;
@@ -305,6 +338,7 @@ public final class UncheckedNode implements Machine {
             Objects.requireNonNull(threads).kill();
             runtime = null;
             diskHangs = false;
+            isFrozen = false;
             whenDown.forEach(Runnable::run);
             whenDown.clear();
             network.died(id());
@@ -317,7 +351,7 @@ public final class UncheckedNode implements Machine {
 
     private VirtualExecutor executor(VirtualLoop loop, String suffix) {
         return new VirtualExecutor(
-                time, loop, () -> 1_000L * prng.nextInt(DISK_MICROS_MAX), () -> 0, id() + suffix, this::onFailed);
+                time, loop, () -> 1_000L * prng.nextInt(diskMicrosMax), () -> 0, id() + suffix, this::onFailed);
     }
 
     /** Throws in an event of its own, where no part of the node can catch it. */

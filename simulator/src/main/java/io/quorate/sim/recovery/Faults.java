@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Kills nodes, cuts links, and lets disks hang, fill up, rot and get lost. It knows for how long a node has been sick. */
-final class Faults {
+public final class Faults {
     /** Below the critical watermark, but with room for votes. */
     private static final long LITTLE_BYTES = 8 << 20;
 
@@ -25,6 +25,11 @@ final class Faults {
 
     /** The nodes that have lost a disk or a journal since the cluster was last whole. */
     private final Set<Integer> lost = new TreeSet<>();
+
+    /** For a run without {@link ClusterClients}. Nothing rots then. */
+    public Faults(UncheckedCluster cluster) {
+        this(cluster, new ClusterClients(cluster, false));
+    }
 
     Faults(UncheckedCluster cluster, ClusterClients clients) {
         this.cluster = cluster;
@@ -67,21 +72,21 @@ final class Faults {
                 >= 2;
     }
 
-    void kill(UncheckedNode node) {
+    public void kill(UncheckedNode node) {
         if (node.isUp()) {
             cluster.note(node.id(), "! is down");
             node.crash();
         }
     }
 
-    void start(UncheckedNode node) {
+    public void start(UncheckedNode node) {
         if (!node.isUp()) {
             cluster.note(node.id(), "starts");
             node.start();
         }
     }
 
-    void fill(UncheckedNode node) {
+    public void fill(UncheckedNode node) {
         cluster.note(node.id(), "! its disk is full");
         full.add(node.id());
         node.disk().leaveFree(cluster.oneIn(3) ? 0 : LITTLE_BYTES);
@@ -92,7 +97,7 @@ final class Faults {
         node.disk().limitCapacity(Long.MAX_VALUE);
     }
 
-    void cut(UncheckedNode node) {
+    public void cut(UncheckedNode node) {
         UncheckedNode other = cluster.any(cluster.up());
         cluster.note(node.id(), "! is cut off from " + (other == node ? "all" : "n" + other.id()));
         if (other == node) {
@@ -119,7 +124,7 @@ final class Faults {
     }
 
     /** Gives a machine an empty disk, and leaves it off. */
-    void wipe(UncheckedNode node) {
+    public void wipe(UncheckedNode node) {
         kill(node);
         free(node);
         cluster.note(node.id(), "! gets an empty disk");
@@ -142,7 +147,7 @@ final class Faults {
     }
 
     /** Ends all faults that can end, and starts the machines that have a data directory. */
-    void end() {
+    public void end() {
         cluster.note(0, "the faults end");
         cluster.heal();
         for (UncheckedNode node : cluster.nodes) {

@@ -87,7 +87,7 @@ public final class QueueRun {
         int nodes = prng.nextInt(8) == 0 ? 1 : 3;
         cluster = new UncheckedCluster(
                 prng, SimulationOptions.draw(prng.split(), Set.of()).frugal(prng), nodes, nodes, false, timeline);
-        faults = new Faults(cluster, new ClusterClients(cluster, false));
+        faults = new Faults(cluster);
         cleanup = cluster.any(List.of(Cleanup.values()));
         QueueWorld world = new QueueWorld(
                 cluster.time,

@@ -18,6 +18,7 @@ import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
 import io.quorate.sim.machine.MachineDisk;
 import io.quorate.sim.machine.SimulatedNetwork;
+import io.quorate.sim.machine.SimulatedNode;
 import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.scenario.SimulationOptions;
 import io.quorate.sim.scenario.SimulationOptions.NetworkOptions;
@@ -37,34 +38,58 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Machines without the checkers of one history, with their network and time. The caller acts between the steps. */
-final class UncheckedCluster {
+public final class UncheckedCluster {
     static final int STEP_MILLIS = 25;
     private static final int PATIENCE_MILLIS = 60_000;
     private static final int ROTTING_BYTES = 64;
     private static final NetworkOptions NETWORK = new NetworkOptions(200, 2_000, 3, 5, 5, 200, true);
 
-    final Prng prng;
-    final TraceHash trace = new TraceHash();
-    final VirtualTime time = new VirtualTime(trace);
-    final Sightings sightings = new Sightings();
+    public final String clusterId;
+    public final Prng prng;
+    public final TraceHash trace;
+    public final VirtualTime time;
+    public final Sightings sightings;
     final GivenUp givenUp = new GivenUp();
-    final SimulatedNetwork network;
+    public final SimulatedNetwork network;
 
     /** By id. The founders come first. */
-    final List<UncheckedNode> nodes = new ArrayList<>();
+    public final List<UncheckedNode> nodes = new ArrayList<>();
 
     /** Only then the nodes scrub often, which costs a tenth of the time. */
     final boolean mayRot;
 
     private final Timeline timeline;
     private final SimulationOptions options;
+
+    /** The columns of the timeline that another cluster has taken. */
+    private final int lanesBefore;
+
     private long events;
     private long offMillis;
 
-    UncheckedCluster(
+    public UncheckedCluster(
             Prng prng, SimulationOptions options, int founderCount, int machines, boolean mayRot, Timeline timeline) {
+        this(SimulatedNode.CLUSTER_ID, null, prng, options, founderCount, machines, mayRot, timeline);
+    }
+
+    /** @param first the cluster whose time this one shares, if any */
+    private UncheckedCluster(
+            String clusterId,
+            @Nullable UncheckedCluster first,
+            Prng prng,
+            SimulationOptions options,
+            int founderCount,
+            int machines,
+            boolean mayRot,
+            Timeline timeline) {
+        this.clusterId = clusterId;
+        trace = first == null ? new TraceHash() : first.trace;
+        time = first == null ? new VirtualTime(trace) : first.time;
+        sightings = first == null ? new Sightings() : first.sightings;
+        lanesBefore = first == null ? 0 : first.nodes.size();
         this.prng = prng;
         this.mayRot = mayRot;
         this.timeline = timeline;
@@ -74,8 +99,13 @@ final class UncheckedCluster {
         List<NodeId> founders =
                 IntStream.rangeClosed(1, founderCount).mapToObj(NodeId::new).toList();
         for (int id = 1; id <= machines; id++) {
-            nodes.add(new UncheckedNode(new NodeId(id), founders, options, mayRot, time, network, prng.split()));
+            nodes.add(new UncheckedNode(clusterId, new NodeId(id), founders, options, mayRot, time, network, prng.split()));
         }
+    }
+
+    /** A second cluster in the same time, on a network of its own. */
+    public UncheckedCluster beside(String otherId, int founderCount) {
+        return new UncheckedCluster(otherId, this, prng, options, founderCount, founderCount, mayRot, timeline);
     }
 
     /** A further machine for a node 1, on a network of its own. */
@@ -83,14 +113,14 @@ final class UncheckedCluster {
         NodeId id = new NodeId(1);
         SimulatedNetwork apart = new SimulatedNetwork(
                 time, prng.split(), trace, new NoTap(), new Sightings(), NETWORK, nodes.size(), options.calmNanos());
-        return new UncheckedNode(id, List.of(id), options, false, time, apart, prng.split());
+        return new UncheckedNode(clusterId, id, List.of(id), options, false, time, apart, prng.split());
     }
 
-    UncheckedNode nodeOf(NodeId member) {
+    public UncheckedNode nodeOf(NodeId member) {
         return nodes.get(MemberId.node(member).value() - 1);
     }
 
-    List<UncheckedNode> up() {
+    public List<UncheckedNode> up() {
         return nodes.stream().filter(UncheckedNode::isUp).toList();
     }
 
@@ -109,7 +139,7 @@ final class UncheckedCluster {
     }
 
     /** The newest copy of the registry among the nodes that run. */
-    Optional<MetadataStateMachine> registry() {
+    public Optional<MetadataStateMachine> registry() {
         return nodes.stream()
                 .flatMap(node -> node.sources().stream())
                 .max(Comparator.comparingLong(Sources::registryIndex))
@@ -123,7 +153,7 @@ final class UncheckedCluster {
     }
 
     /** The replica that leads a group in the highest term. */
-    Optional<ReplicaFacts> leaderOf(long groupId) {
+    public Optional<ReplicaFacts> leaderOf(long groupId) {
         return nodes.stream()
                 .flatMap(node -> node.replica(groupId).stream())
                 .filter(ReplicaFacts::isReadyLeader)
@@ -158,11 +188,11 @@ final class UncheckedCluster {
                         1);
     }
 
-    boolean oneIn(int times) {
+    public boolean oneIn(int times) {
         return prng.nextInt(times) == 0;
     }
 
-    <T> T any(List<T> all) {
+    public <T> T any(List<T> all) {
         return all.get(prng.nextInt(all.size()));
     }
 
@@ -174,13 +204,13 @@ final class UncheckedCluster {
                 .toList();
     }
 
-    long wallMillis() {
+    public long wallMillis() {
         return NodeClock.START_MILLIS + time.nowMillis();
     }
 
     /** @param node 0 for the whole cluster */
-    void note(int node, String text) {
-        timeline.note(time.nowNanos(), node, text);
+    public void note(int node, String text) {
+        timeline.note(time.nowNanos(), node == 0 ? 0 : lanesBefore + node, text);
     }
 
     void await(String what, BooleanSupplier condition) {
@@ -194,7 +224,7 @@ final class UncheckedCluster {
     }
 
     /** A line for each replica that runs, and for each node that is not admitted. */
-    String describe() {
+    public String describe() {
         StringJoiner lines = new StringJoiner("\n");
         for (UncheckedNode node : up()) {
             ClusterView view = node.api().view();
@@ -219,7 +249,7 @@ final class UncheckedCluster {
         return lines.toString();
     }
 
-    void pass(long millis) {
+    public void pass(long millis) {
         long until = time.nowNanos() + 1_000_000L * millis;
         while (time.hasEventUntil(until)) {
             time.runNext();
@@ -229,17 +259,17 @@ final class UncheckedCluster {
     }
 
     /** Lets time pass while all nodes are down. */
-    void stayOff(long millis) {
+    public void stayOff(long millis) {
         offMillis += millis;
         pass(millis);
     }
 
     /** The virtual time in which nodes have run. */
-    long runMillis() {
+    public long runMillis() {
         return time.nowMillis() - offMillis;
     }
 
-    long events() {
+    public long events() {
         return events;
     }
 

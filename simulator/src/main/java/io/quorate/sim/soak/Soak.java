@@ -30,14 +30,23 @@ public final class Soak {
 
     private static final int PROGRESS_LINES = 50;
 
+    /** The runs that the seeds of a soak stand for. */
+    public enum Kind {
+        /** Ordinary runs, and those with the operator. */
+        MIXED,
+        /** See {@link QueueSeeds}. */
+        QUEUES,
+        /** See {@link LinkSeeds}. */
+        LINKS
+    }
+
     /**
      * @param seeds     the number of consecutive seeds
      * @param first     the first seed
      * @param processes the number of parallel processes
      * @param directory receives the scenarios of failures; created if needed
-     * @param ofQueues  whether the seeds are {@link QueueSeeds}
      */
-    public record Options(int seeds, long first, int processes, Path directory, boolean ofQueues) {}
+    public record Options(int seeds, long first, int processes, Path directory, Kind kind) {}
 
     private final Options options;
     private final PrintStream out;
@@ -77,7 +86,7 @@ public final class Soak {
         out.println(tally.table());
         out.println(tally.summary(elapsed()));
         minimiseFailures();
-        List<RareState> missing = tally.missing(options.ofQueues());
+        List<RareState> missing = tally.missing(options.kind());
         if (!missing.isEmpty()) {
             out.println("NEVER REACHED: " + missing + ": the simulator does not test these states");
         }
@@ -105,7 +114,7 @@ public final class Soak {
                 Long.toString(options.first() + number),
                 Integer.toString(options.processes()),
                 Integer.toString(share),
-                Boolean.toString(options.ofQueues()));
+                options.kind().name());
         try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 take(number, line);
@@ -167,15 +176,18 @@ public final class Soak {
                             Locale.ROOT,
                             "0x%X.%s",
                             failure.seed(),
-                            hasOperator || options.ofQueues() ? "timeline" : "scenario"));
+                            hasOperator || options.kind() != Kind.MIXED ? "timeline" : "scenario"));
             Files.createDirectories(options.directory());
             Files.writeString(
                     file,
-                    options.ofQueues()
-                            ? QueueSeeds.describe(failure.seed())
-                            : hasOperator
+                    switch (options.kind()) {
+                        case QUEUES -> QueueSeeds.describe(failure.seed());
+                        case LINKS -> LinkSeeds.describe(failure.seed());
+                        case MIXED ->
+                            hasOperator
                                     ? OperatorRun.describe(failure.seed())
-                                    : Replay.minimise(Scenario.ofSeed(failure.seed())));
+                                    : Replay.minimise(Scenario.ofSeed(failure.seed()));
+                    });
             out.println("see " + file);
         }
     }

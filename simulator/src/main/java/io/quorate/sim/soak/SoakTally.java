@@ -110,15 +110,19 @@ final class SoakTally {
     }
 
     /** The rare states that were never reached, although enough seeds have run. */
-    List<RareState> missing(boolean ofQueues) {
+    List<RareState> missing(Soak.Kind kind) {
         List<RareState> missing = new ArrayList<>();
         for (RareState state : RareState.values()) {
-            long ofItsKind = ofQueues ? seeds : state.needsOperator() ? operatorSeeds : seeds - operatorSeeds;
-            if (state.needsQueues() == ofQueues && ofItsKind >= state.surelyMetBy() && !states.containsKey(state)) {
+            long ofItsKind = kind != Soak.Kind.MIXED ? seeds : state.needsOperator() ? operatorSeeds : seeds - operatorSeeds;
+            if (kindOf(state) == kind && ofItsKind >= state.surelyMetBy() && !states.containsKey(state)) {
                 missing.add(state);
             }
         }
         return missing;
+    }
+
+    private static Soak.Kind kindOf(RareState state) {
+        return state.needsLinks() ? Soak.Kind.LINKS : state.needsQueues() ? Soak.Kind.QUEUES : Soak.Kind.MIXED;
     }
 
     /** The totals, in one line. */

@@ -17,14 +17,17 @@ import java.util.stream.LongStream;
 public final class SoakWorker {
     private SoakWorker() {}
 
-    /** The arguments are the first seed, the distance between two seeds, the number of seeds, and whether all have queues. */
+    /** The arguments are the first seed, the distance between two seeds, the number of seeds, and their {@link Soak.Kind}. */
     public static void main(String[] arguments) {
         long first = Long.decode(arguments[0]);
         int step = Integer.parseInt(arguments[1]);
         int seeds = Integer.parseInt(arguments[2]);
+        Soak.Kind kind = Soak.Kind.valueOf(arguments[3]);
         for (int i = 0; i < seeds; i++) {
             long seed = first + (long) i * step;
-            if (Boolean.parseBoolean(arguments[3])) {
+            if (kind == Soak.Kind.LINKS) {
+                run(seed, LinkSeeds::run, System.out);
+            } else if (kind == Soak.Kind.QUEUES) {
                 run(seed, QueueSeeds::run, System.out);
             } else if (OperatorRun.takes(seed)) {
                 runWithOperator(seed, 1, System.out);

@@ -38,6 +38,10 @@ enum Harness {
     OPERATOR_ARCHIVE,
     /** Small clusters with only queues. */
     QUEUES,
+    /** A cluster that copies a model of Kafka, and is promoted. */
+    LINK_MOVE,
+    /** Two clusters, of which each may be the standby of the other. */
+    LINK_SWITCH,
     /** Hundreds of groups that elect leaders at once, on slow disks. */
     STORM,
 

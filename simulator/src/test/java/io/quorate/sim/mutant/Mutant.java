@@ -36,8 +36,8 @@ import java.util.stream.Stream;
  *   end                                          more edits may follow
  * </pre>
  *
- * @param id     the file's name; it starts with M for the catalogue, E for extra mutants, C for controls, and T for those
- *               that name a test
+ * @param id     the file's name; it starts with M for the catalogue, E for extra mutants, L for those of links, C for controls,
+ *               and T for those that name a test
  * @param title  describes the bug
  * @param breaks the names of the invariants that may find it
  * @param fails  the ordinary test that must find it; empty if the simulator must
@@ -62,9 +62,9 @@ record Mutant(
     /** The simulator does not run these modules, so their mutants name tests. */
     static final List<String> OUTER_MODULES = List.of("s3", "kafka", "cli");
 
-    /** Sorts the catalogue first, then the extra mutants, the controls, and those that name a test. */
+    /** Sorts the catalogue first, then the extra mutants, those of links, the controls, and those that name a test. */
     private static final Comparator<Mutant> BY_KIND = Comparator.comparing(
-                    (Mutant mutant) -> "MECT".indexOf(mutant.id().charAt(0)))
+                    (Mutant mutant) -> "MELCT".indexOf(mutant.id().charAt(0)))
             .thenComparing(Mutant::id);
 
     /** @param source relative to the root of the repository */

@@ -3,6 +3,7 @@ package io.quorate.sim.mutant;
 
 import io.quorate.sim.fault.ElectionStorm;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.link.LinkRun;
 import io.quorate.sim.recovery.GreedyTeam;
 import io.quorate.sim.recovery.MoveToSickNode;
 import io.quorate.sim.recovery.OperatorRun;
@@ -89,6 +90,8 @@ public final class SeedRun implements LongFunction<String>, LongPredicate {
             case OPERATOR_TRANSACTIONS ->
                 Run.ofOperator(seed, OperatorRun.drawsCompaction(seed), true, OperatorRun.drawsArchive(seed));
             case QUEUES -> new Run(Set::isEmpty, () -> QueueRun.run(seed, new Timeline(false)));
+            case LINK_MOVE -> new Run(Set::isEmpty, () -> LinkRun.move(seed, new Timeline(false)));
+            case LINK_SWITCH -> new Run(Set::isEmpty, () -> LinkRun.switchOver(seed, new Timeline(false)));
             case STORM -> new Run(Set::isEmpty, () -> ElectionStorm.run(seed, STORM_GROUPS));
             case CROWD -> new Run(Set::isEmpty, () -> ProducerCrowd.run(seed));
             case TEAMS -> new Run(Set::isEmpty, () -> GreedyTeam.run(seed));

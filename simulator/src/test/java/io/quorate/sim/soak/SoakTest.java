@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <pre>
  *   mvn -pl simulator -am test -Dtest=SoakTest -Dsurefire.failIfNoSpecifiedTests=false \\
- *       -Dsoak.seeds=10000 [-Dsoak.first=1000000] [-Dsoak.processes=2] [-Dsoak.queues=true]
+ *       -Dsoak.seeds=10000 [-Dsoak.first=1000000] [-Dsoak.processes=2] [-Dsoak.queues=true | -Dsoak.links=true]
  * </pre>
  */
 @DisplayName("A soak")
@@ -42,7 +42,8 @@ class SoakTest {
                 Long.getLong("soak.first", 1_000_000),
                 Integer.getInteger("soak.processes", Runtime.getRuntime().availableProcessors()),
                 Path.of("target", "soak"),
-                Boolean.getBoolean("soak.queues"));
+                Boolean.getBoolean("soak.links")
+? Soak.Kind.LINKS : Boolean.getBoolean("soak.queues") ? Soak.Kind.QUEUES : Soak.Kind.MIXED);
 
         assertTrue(Soak.run(options, System.out));
     }
@@ -54,7 +55,7 @@ class SoakTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
 
         boolean clean = Soak.run(
-                new Soak.Options(3, 1, 2, directory, false), new PrintStream(out, true, StandardCharsets.UTF_8));
+                new Soak.Options(3, 1, 2, directory, Soak.Kind.MIXED), new PrintStream(out, true, StandardCharsets.UTF_8));
 
         String text = out.toString(StandardCharsets.UTF_8);
         assertTrue(clean, text);
@@ -105,11 +106,11 @@ class SoakTest {
         for (int i = 1; i < enough; i++) {
             tally.take(0, "ok 0x1 1 1 0 0");
         }
-        assertFalse(tally.missing(false).contains(RareState.LOG_TRUNCATED));
+        assertFalse(tally.missing(Soak.Kind.MIXED).contains(RareState.LOG_TRUNCATED));
         tally.take(0, "ok 0x1 1 1 0 0 NODE_CRASHED=1");
 
-        assertTrue(tally.missing(false).contains(RareState.LOG_TRUNCATED));
-        assertFalse(tally.missing(false).contains(RareState.NODE_CRASHED));
+        assertTrue(tally.missing(Soak.Kind.MIXED).contains(RareState.LOG_TRUNCATED));
+        assertFalse(tally.missing(Soak.Kind.MIXED).contains(RareState.NODE_CRASHED));
     }
 
     @Test

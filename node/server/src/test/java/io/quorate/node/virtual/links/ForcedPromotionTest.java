@@ -12,6 +12,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.links.service.LinkApi;
+import io.quorate.node.links.source.ModelSource;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;

@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.links.service.LinkApi;
+import io.quorate.node.links.source.ModelSource;
+import io.quorate.node.links.source.ModelSource.Kind;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
-import io.quorate.node.virtual.links.ModelSource.Kind;
 import io.quorate.raft.Prng;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkedTopic;

@@ -18,6 +18,8 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.groups.api.GroupOffsets;
 import io.quorate.node.links.service.LinkApi;
 import io.quorate.node.links.source.LinkSources;
+import io.quorate.node.links.source.ModelSource;
+import io.quorate.node.links.source.QuorateSource;
 import io.quorate.node.server.features.Plugins;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
@@ -63,11 +65,51 @@ final class LinkedCluster {
     final ModelSource source;
 
     LinkedCluster() {
-        this(new VirtualCluster(3), ModelSource::seenFrom);
+        this(new VirtualCluster(3), (model, node) -> model.seenFrom(node.loop()));
     }
 
     LinkedCluster(VirtualCluster cluster, VirtualCluster other, BooleanSupplier isReachable) {
-        this(cluster, (model, node) -> name -> new Result.Ok<>(new QuorateSource(node.loop(), other, isReachable)));
+        this(
+                cluster,
+                (model, node) -> name -> new Result.Ok<>(new QuorateSource(node.loop(), new Far(other, isReachable))));
+    }
+
+    /** A cluster that is 100 ms away. */
+    private record Far(VirtualCluster cluster, BooleanSupplier reachable) implements QuorateSource.Remote {
+        @Override
+        public String clusterId() {
+            return cluster.clusterId;
+        }
+
+        @Override
+        public boolean isReachable() {
+            return reachable.getAsBoolean();
+        }
+
+        @Override
+        public long oneWayMillis() {
+            return 50;
+        }
+
+        @Override
+        public int registryLeader() {
+            return cluster.running().stream()
+                    .filter(node -> node.api().isReady() && node.leadsRegistry())
+                    .mapToInt(node -> cluster.all().indexOf(node) + 1)
+                    .findFirst()
+                    .orElse(0);
+        }
+
+        @Override
+        public boolean enter(int id, Consumer<QuorateSource.Node> task) {
+            if (id == 0 || !cluster.node(id).isUp()) {
+                return false;
+            }
+            VirtualNode node = cluster.node(id);
+            task.accept(
+                    new QuorateSource.Node(node.api(), node.runtime().security().state()));
+            return true;
+        }
     }
 
     private LinkedCluster(VirtualCluster cluster, BiFunction<ModelSource, VirtualNode, LinkSources> sources) {

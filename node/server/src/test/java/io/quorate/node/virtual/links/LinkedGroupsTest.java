@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.groups.api.OffsetApi;
+import io.quorate.node.links.source.ModelSource;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;

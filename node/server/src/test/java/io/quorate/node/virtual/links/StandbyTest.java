@@ -16,6 +16,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.cluster.security.AccessChange;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.User;
+import io.quorate.node.links.source.ModelSource;
 import io.quorate.node.virtual.SecuredCluster;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;

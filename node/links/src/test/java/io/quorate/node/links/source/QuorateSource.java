@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.virtual.links;
+package io.quorate.node.links.source;
 
 import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Freshness;
@@ -14,14 +14,14 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.security.AccessState;
+import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.GroupDescription.Summary;
-import io.quorate.node.groups.api.GroupOffsets;
-import io.quorate.node.links.source.SourceCalls;
+import io.quorate.node.groups.api.OffsetApi;
 import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.seam.EventLoop;
-import io.quorate.node.virtual.VirtualCluster;
-import io.quorate.node.virtual.VirtualGroup;
-import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.InvalidBatchException;
@@ -37,22 +37,37 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
-/** The calls of one node to another virtual cluster, 100 ms away. It stands in for the Kafka listeners of that cluster. */
-final class QuorateSource implements SourceCalls {
-    private static final long ONE_WAY_MILLIS = 50;
+/** The calls of one node to another cluster in virtual time. It stands in for the Kafka listeners of that cluster. */
+public final class QuorateSource implements SourceCalls {
     private static final long TIMEOUT_MILLIS = 3_000;
 
-    private final EventLoop loop;
-    private final VirtualCluster other;
-    private final BooleanSupplier isReachable;
+    /** A running node of the other cluster. */
+    public record Node(NodeApi api, AccessState access) {}
 
-    QuorateSource(EventLoop loop, VirtualCluster other, BooleanSupplier isReachable) {
+    /** The other cluster, and the way there. */
+    public interface Remote {
+        String clusterId();
+
+        boolean isReachable();
+
+        long oneWayMillis();
+
+        /** 0 if no node leads the registry. */
+        int registryLeader();
+
+        /** Runs a task on the loop of a node. Returns false if no node with this id runs. */
+        boolean enter(int node, Consumer<Node> task);
+    }
+
+    private final EventLoop loop;
+    private final Remote other;
+
+    public QuorateSource(EventLoop loop, Remote other) {
         this.loop = loop;
         this.other = other;
-        this.isReachable = isReachable;
     }
 
     private static <T> Result<T> refused(Reason reason) {
@@ -73,21 +88,25 @@ final class QuorateSource implements SourceCalls {
             }
         };
         after(TIMEOUT_MILLIS, () -> once.accept(refused(Reason.SOURCE_UNAVAILABLE)));
-        after(ONE_WAY_MILLIS, () -> {
-            if (isReachable.getAsBoolean()) {
-                work.accept(result -> after(ONE_WAY_MILLIS, () -> once.accept(result)));
+        after(other.oneWayMillis(), () -> {
+            if (other.isReachable()) {
+                work.accept(result -> after(other.oneWayMillis(), () -> once.accept(result)));
             }
         });
     }
 
-    private <T> void atRegistry(BiConsumer<VirtualNode, Consumer<Result<T>>> work, Consumer<Result<T>> answer) {
+    private <T> void atRegistry(BiConsumer<NodeApi, Consumer<Result<T>>> work, Consumer<Result<T>> answer) {
+        this.<T>atRegistryNode((node, done) -> work.accept(node.api(), done), answer);
+    }
+
+    private <T> void atRegistryNode(BiConsumer<Node, Consumer<Result<T>>> work, Consumer<Result<T>> answer) {
         this.<T>call(
-                done -> other.running().stream()
-                        .filter(node -> node.api().isReady() && node.leadsRegistry())
-                        .findFirst()
-                        .ifPresentOrElse(
-                                node -> node.api().whenCurrent(() -> work.accept(node, done)),
-                                () -> done.accept(refused(Reason.SOURCE_UNAVAILABLE))),
+                done -> {
+                    if (!other.enter(other.registryLeader(), node -> node.api()
+                            .whenCurrent(() -> work.accept(node, done)))) {
+                        done.accept(refused(Reason.SOURCE_UNAVAILABLE));
+                    }
+                },
                 answer);
     }
 
@@ -109,12 +128,16 @@ final class QuorateSource implements SourceCalls {
     }
 
     private <T> void atLeader(Target target, AtLeader<T> work, Consumer<Result<T>> done) {
-        VirtualNode node = other.node(target.leader().broker());
-        if (!node.isUp() || !idOf(node, target.partition().topic()).equals(target.topicId())) {
+        if (!other.enter(target.leader().broker(), node -> atLeader(node.api(), target, work, done))) {
+            done.accept(refused(Reason.NOT_LEADER));
+        }
+    }
+
+    private <T> void atLeader(NodeApi api, Target target, AtLeader<T> work, Consumer<Result<T>> done) {
+        if (!idOf(api, target.partition().topic()).equals(target.topicId())) {
             done.accept(refused(Reason.NOT_LEADER));
             return;
         }
-        NodeApi api = node.api();
         api.tail(nameOf(target), ReadConsistency.LEADER, tail -> {
             if (tail instanceof Result.Ok<Marks> marks
                     && marks.value().generation() == target.leader().epoch()) {
@@ -129,9 +152,9 @@ final class QuorateSource implements SourceCalls {
         return new TopicPartition(target.partition().topic(), target.partition().number());
     }
 
-    private String idOf(VirtualNode node, String topic) {
-        return node.api().topic(topic) instanceof Result.Ok<TopicView> view
-                ? other.clusterId + view.value().partitions().get(0).groupId()
+    private String idOf(NodeApi node, String topic) {
+        return node.topic(topic) instanceof Result.Ok<TopicView> view
+                ? other.clusterId() + view.value().partitions().get(0).groupId()
                 : "";
     }
 
@@ -140,7 +163,7 @@ final class QuorateSource implements SourceCalls {
         this.<Cluster>atRegistry(
                 (node, done) -> {
                     Map<String, Topic> found = new TreeMap<>();
-                    for (TopicView topic : node.api().topics()) {
+                    for (TopicView topic : node.topics()) {
                         List<Leader> leaders = topic.partitions().stream()
                                 .map(each -> new Leader(
                                         each.leaderId() > 0 ? each.leaderId() : -1, (int) each.generation(), 0))
@@ -148,7 +171,7 @@ final class QuorateSource implements SourceCalls {
                         found.put(topic.name(), new Topic(topic.name(), idOf(node, topic.name()), false, leaders));
                     }
                     names.ifPresent(found.keySet()::retainAll);
-                    done.accept(new Result.Ok<>(new Cluster(other.clusterId, found)));
+                    done.accept(new Result.Ok<>(new Cluster(other.clusterId(), found)));
                 },
                 answer);
     }
@@ -158,11 +181,15 @@ final class QuorateSource implements SourceCalls {
         this.<Map<String, Map<String, String>>>atRegistry(
                 (node, done) -> {
                     Map<String, Map<String, String>> found = new TreeMap<>();
-                    for (TopicView topic : node.api().topics()) {
-                        String policy = topic.settings().asksForCompaction() ? "compact" : "delete";
-                        found.put(
-                                topic.name(),
-                                Map.of("cleanup.policy", policy, "retention.ms", "-1", "retention.bytes", "-1"));
+                    for (TopicView topic : node.topics()) {
+                        TopicSettings settings = topic.settings();
+                        Map<String, String> texts = new TreeMap<>();
+                        texts.put("cleanup.policy", settings.asksForCompaction() ? "compact" : "delete");
+                        texts.put("retention.ms", "-1");
+                        texts.put("retention.bytes", "-1");
+                        Stream.of(TopicSetting.SEGMENT_MS, TopicSetting.MIN_CLEANABLE_DIRTY_RATIO)
+                                .forEach(each -> texts.put(each.name(), String.valueOf(settings.get(each))));
+                        found.put(topic.name(), texts);
                     }
                     done.accept(new Result.Ok<>(found));
                 },
@@ -276,52 +303,58 @@ final class QuorateSource implements SourceCalls {
     @Override
     public void readGroups(Set<String> topics, Consumer<Result<List<Group>>> answer) {
         this.<List<Group>>atRegistry(
-                (node, done) -> VirtualGroup.api(node)
-                        .list(listed -> listed.orRefuse(done, all -> readRest(all, topics, new ArrayList<>(), done))),
+                (node, done) -> node.service(GroupApi.class)
+                        .orRefuse(
+                                done,
+                                groups -> groups.list(listed -> listed.orRefuse(
+                                        done, all -> readRest(groups, all, topics, new ArrayList<>(), done)))),
                 result -> answer.accept(result instanceof Result.Ok ? result : refused(Reason.SOURCE_UNAVAILABLE)));
     }
 
-    private void readRest(
-            List<Summary> left, Set<String> topics, List<Group> found, Consumer<Result<List<Group>>> done) {
+    private static void readRest(
+            GroupApi groups,
+            List<Summary> left,
+            Set<String> topics,
+            List<Group> found,
+            Consumer<Result<List<Group>>> done) {
         if (left.isEmpty()) {
             done.accept(new Result.Ok<>(found));
             return;
         }
         Summary group = left.get(0);
-        VirtualNode coordinator = other.node(group.coordinatorId());
-        if (!coordinator.isUp() || !coordinator.api().isReady()) {
-            done.accept(refused(Reason.SOURCE_UNAVAILABLE));
-            return;
-        }
-        VirtualGroup.api(coordinator)
-                .offsets(
+        groups.kafkaOffsets()
+                .fetch(
                         group.name(),
-                        List.of(),
-                        false,
+                        OffsetApi.Sender.NO_MEMBER,
+                        Optional.empty(),
                         read -> read.orRefuse(done, offsets -> {
+                            if (offsets.pending().stream().anyMatch(each -> topics.contains(each.topic()))) {
+                                done.accept(refused(Reason.TRANSACTION_PENDING));
+                                return;
+                            }
                             Map<Partition, Position> positions = positionsOf(offsets, topics);
                             if (!positions.isEmpty()) {
                                 found.add(new Group(group.name(), group.members() > 0, positions));
                             }
-                            readRest(left.subList(1, left.size()), topics, found, done);
+                            readRest(groups, left.subList(1, left.size()), topics, found, done);
                         }));
     }
 
-    private static Map<Partition, Position> positionsOf(GroupOffsets offsets, Set<String> topics) {
+    private static Map<Partition, Position> positionsOf(OffsetApi.Stable offsets, Set<String> topics) {
         Map<Partition, Position> positions = new TreeMap<>();
-        offsets.partitions().forEach(each -> each.committed()
-                .ifPresent(stored -> positions.put(
+        offsets.offsets()
+                .forEach(each -> positions.put(
                         new Partition(each.partition().topic(), each.partition().partition()),
-                        new Position(stored.offset(), stored.text()))));
+                        new Position(each.offset(), each.text())));
         positions.keySet().removeIf(partition -> !topics.contains(partition.topic()));
         return positions;
     }
 
     @Override
     public void readAccess(Payload knownDigest, Consumer<Result<Access>> answer) {
-        atRegistry(
-                (node, done) -> done.accept(new Result.Ok<>(new Access(
-                        other.clusterId, node.runtime().security().state().copyUnless(knownDigest)))),
+        atRegistryNode(
+                (node, done) -> done.accept(
+                        new Result.Ok<>(new Access(other.clusterId(), node.access().copyUnless(knownDigest)))),
                 answer);
     }
 

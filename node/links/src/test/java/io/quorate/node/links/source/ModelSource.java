@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.virtual.links;
+package io.quorate.node.links.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,13 +8,10 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.cluster.security.AccessState;
-import io.quorate.node.links.source.LinkSources;
-import io.quorate.node.links.source.SourceCalls;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Position;
 import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.seam.EventLoop;
-import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.Prng;
 import io.quorate.raft.log.Payload;
 import io.quorate.wire.BatchCompressor;
@@ -38,8 +35,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A Kafka cluster with two brokers, as a link sees it: markers, a cleaner, leader epochs and unclean elections. */
-final class ModelSource {
-    enum Kind {
+public final class ModelSource {
+    public enum Kind {
         COMMITTED,
         OPEN,
         ABORTED,
@@ -47,15 +44,18 @@ final class ModelSource {
     }
 
     /** One offset. */
-    static final class Entry {
-        final long offset;
-        final int epoch;
-        final String key;
-        final String value;
-        Kind kind;
+    public static final class Entry {
+        public final long offset;
+        public final int epoch;
+        public final String key;
+
+        /** Empty in a tombstone. */
+        public final String value;
+
+        public Kind kind;
 
         /** When it was written. */
-        final long millis;
+        public final long millis;
 
         Entry(long offset, int epoch, String key, String value, Kind kind, long millis) {
             this.offset = offset;
@@ -67,30 +67,30 @@ final class ModelSource {
         }
     }
 
-    final class Log {
-        final List<Entry> entries = new ArrayList<>();
+    public final class Log {
+        public final List<Entry> entries = new ArrayList<>();
 
         /** By epoch. */
-        final TreeMap<Integer, Long> epochStarts = new TreeMap<>(Map.of(0, 0L));
+        public final TreeMap<Integer, Long> epochStarts = new TreeMap<>(Map.of(0, 0L));
 
-        long start;
-        long next;
-        long damagedOffset = -1;
-        boolean hasLeader = true;
+        public long start;
+        public long next;
+        public long damagedOffset = -1;
+        public boolean hasLeader = true;
 
-        int epoch() {
+        public int epoch() {
             return epochStarts.lastKey();
         }
 
-        void add(Kind kind, String key, String value) {
+        public void add(Kind kind, String key, String value) {
             entries.add(new Entry(next++, epoch(), key, value, kind, clock.getAsLong()));
         }
 
-        void append(String... values) {
+        public void append(String... values) {
             Stream.of(values).forEach(value -> add(Kind.COMMITTED, value, value));
         }
 
-        void endTransaction(boolean commit) {
+        public void endTransaction(boolean commit) {
             if (stable() < next) {
                 entries.stream()
                         .filter(entry -> entry.kind == Kind.OPEN)
@@ -99,7 +99,7 @@ final class ModelSource {
             }
         }
 
-        long stable() {
+        public long stable() {
             return entries.stream()
                     .filter(entry -> entry.kind == Kind.OPEN)
                     .mapToLong(entry -> entry.offset)
@@ -107,32 +107,47 @@ final class ModelSource {
                     .orElse(next);
         }
 
-        void elect() {
+        public void elect() {
             epochStarts.put(epoch() + 1, next);
         }
 
         /** A replica that ends at this offset becomes the leader. */
-        void electUncleanly(long end) {
-            entries.removeIf(entry -> entry.offset >= end);
-            epochStarts.replaceAll((epoch, offset) -> Math.min(offset, end));
-            next = end;
+        public void electUncleanly(long end) {
+            cutAt(end);
             elect();
         }
 
-        void trim(long offset) {
+        /** Loses the records from this offset on. No new epoch tells of that, as in a cluster that is built anew. */
+        public void cutAt(long end) {
+            entries.removeIf(entry -> entry.offset >= end);
+            epochStarts.replaceAll((epoch, offset) -> Math.min(offset, end));
+            next = end;
+        }
+
+        public void trim(long offset) {
             start = Math.max(start, offset);
             entries.removeIf(entry -> entry.offset < start);
         }
 
         /** Removes each decided record that a later one of its key has replaced. */
-        void clean() {
+        public void clean() {
             Map<String, Long> latest = new TreeMap<>();
             committed().forEach(entry -> latest.put(entry.key, entry.offset));
             entries.removeIf(
                     entry -> entry.kind == Kind.COMMITTED && entry.offset < latest.getOrDefault(entry.key, 0L));
         }
 
-        List<Entry> committed() {
+        /** Removes the tombstones from before this time, and the records that they replace. The last offset stays, as in Kafka. */
+        public void expireTombstones(long beforeMillis) {
+            clean();
+            long end = Math.min(stable(), next - 1);
+            entries.removeIf(entry -> entry.kind == Kind.COMMITTED
+                    && entry.value.isEmpty()
+                    && entry.millis < beforeMillis
+                    && entry.offset < end);
+        }
+
+        public List<Entry> committed() {
             long stable = stable();
             return entries.stream()
                     .filter(entry -> entry.kind == Kind.COMMITTED && entry.offset < stable)
@@ -140,81 +155,93 @@ final class ModelSource {
         }
     }
 
-    final class ModelTopic {
-        String id = "id-" + ++ids;
-        final List<Log> logs = new ArrayList<>();
-        final Map<String, String> settings = new TreeMap<>(Map.of(
+    public final class ModelTopic {
+        public String id = "id-" + ++ids;
+        public final List<Log> logs = new ArrayList<>();
+        public final Map<String, String> settings = new TreeMap<>(Map.of(
                 "cleanup.policy", "delete",
                 "retention.ms", "604800000",
                 "retention.bytes", "-1",
                 "delete.retention.ms", "86400000",
                 "max.message.bytes", "1048588"));
 
-        ModelTopic grow(int partitions) {
+        public ModelTopic grow(int partitions) {
             IntStream.range(0, partitions).forEach(any -> logs.add(new Log()));
             return this;
         }
     }
 
-    static final class ModelGroup {
-        final Map<Partition, Position> positions = new TreeMap<>();
-        boolean hasMembers;
+    public static final class ModelGroup {
+        public final Map<Partition, Position> positions = new TreeMap<>();
+        public boolean hasMembers;
+
+        /** Whether an open transaction has an offset for it. */
+        public boolean hasStaged;
 
         /** The topics that its members read. */
-        final Set<String> subscribed = new TreeSet<>();
+        public final Set<String> subscribed = new TreeSet<>();
     }
 
-    final Map<String, ModelTopic> topics = new TreeMap<>();
-    final Map<String, ModelGroup> groups = new TreeMap<>();
-    String clusterId = "old";
-    boolean isDown;
-    boolean mayRead = true;
+    public final Map<String, ModelTopic> topics = new TreeMap<>();
+    public final Map<String, ModelGroup> groups = new TreeMap<>();
+    public String clusterId = "old";
+    public boolean isDown;
+    public boolean mayRead = true;
 
     /** Only a Quorate gives its users to a standby. */
-    boolean isQuorate = true;
+    public boolean isQuorate = true;
 
-    AccessState access = new AccessState();
+    public AccessState access = new AccessState();
 
     /** Sees or damages each answer to a standby. */
-    UnaryOperator<Payload> onAccess = UnaryOperator.identity();
+    public UnaryOperator<Payload> onAccess = UnaryOperator.identity();
 
     /** The topics that the login may not describe. */
-    final Set<String> forbidden = new TreeSet<>();
+    public final Set<String> forbidden = new TreeSet<>();
 
-    long lostConnections;
+    public long lostConnections;
+
+    /** A request takes less, and so does its answer. */
+    public int oneWayMillis = 20;
+
+    /** The most records in a batch. */
+    public int batchRecords = 1;
+
+    /** A fetch is full at this size, even if it asks for more. */
+    public int fetchBytes = Integer.MAX_VALUE;
 
     /** Runs between the reading of the groups and the next call. */
-    Runnable afterGroups = () -> {};
+    public Runnable afterGroups = () -> {};
 
     /** Gets each answer with groups, which it may hold back. */
-    Consumer<Runnable> deliverGroups = Runnable::run;
+    public Consumer<Runnable> deliverGroups = Runnable::run;
 
     private final LongSupplier clock;
     private final Prng delays;
     private int ids;
 
-    ModelSource(LongSupplier clock, Prng delays) {
+    public ModelSource(LongSupplier clock, Prng delays) {
         this.clock = clock;
         this.delays = delays;
     }
 
-    ModelTopic create(String name, int partitions) {
+    public ModelTopic create(String name, int partitions) {
         ModelTopic topic = new ModelTopic().grow(partitions);
         topics.put(name, topic);
         return topic;
     }
 
-    Log log(String topic, int partition) {
+    public Log log(String topic, int partition) {
         return topics.get(topic).logs.get(partition);
     }
 
-    ModelGroup commit(String group, String topic, int partition, long offset) {
+    public ModelGroup commit(String group, String topic, int partition, long offset) {
         ModelGroup found = groups.computeIfAbsent(group, first -> new ModelGroup());
         found.positions.put(new Partition(topic, partition), new Position(offset, "at " + offset));
         return found;
     }
 
-    ModelGroup join(String group, String topic) {
+    public ModelGroup join(String group, String topic) {
         ModelGroup found = groups.computeIfAbsent(group, first -> new ModelGroup());
         found.hasMembers = true;
         found.subscribed.add(topic);
@@ -222,8 +249,8 @@ final class ModelSource {
     }
 
     /** The calls of one node. They end with its process. */
-    LinkSources seenFrom(VirtualNode node) {
-        return name -> new Result.Ok<>(new Calls(node.loop()));
+    public LinkSources seenFrom(EventLoop loop) {
+        return name -> new Result.Ok<>(new Calls(loop));
     }
 
     private static <T> Result<T> refused(Reason reason) {
@@ -239,9 +266,9 @@ final class ModelSource {
 
         /** Both the request and its answer take time, and the source may change meanwhile. */
         private <T> void answer(long waitMillis, Supplier<T> work, Consumer<T> answer) {
-            loop.schedule(TimeUnit.MILLISECONDS.toNanos(waitMillis + delays.nextInt(20)), () -> {
+            loop.schedule(TimeUnit.MILLISECONDS.toNanos(waitMillis + delays.nextInt(oneWayMillis)), () -> {
                 T result = work.get();
-                loop.schedule(TimeUnit.MILLISECONDS.toNanos(delays.nextInt(20)), () -> answer.accept(result));
+                loop.schedule(TimeUnit.MILLISECONDS.toNanos(delays.nextInt(oneWayMillis)), () -> answer.accept(result));
             });
         }
 
@@ -346,7 +373,7 @@ final class ModelSource {
             answer(
                     waits ? waitMillis : 0,
                     () -> {
-                        long[] leftBytes = {maxBytes};
+                        long[] leftBytes = {Math.min(maxBytes, fetchBytes)};
                         return atLeaders(offsets.keySet(), (target, log) -> fetch(log, offsets.get(target), leftBytes));
                     },
                     answer);
@@ -361,47 +388,71 @@ final class ModelSource {
             }
             List<LinkStep.Piece> pieces = new ArrayList<>();
             long stable = log.stable();
-            for (Entry entry : log.entries) {
-                if (entry.offset == log.damagedOffset && entry.offset >= offset) {
+            List<Entry> left = log.entries.stream()
+                    .filter(entry -> entry.offset >= offset && entry.offset < stable)
+                    .toList();
+            for (int at = 0; at < left.size() && leftBytes[0] > 0; ) {
+                Entry first = left.get(at);
+                if (first.offset == log.damagedOffset) {
                     return pieces.isEmpty()
                             ? refused(Reason.CORRUPT_BATCH)
                             : new Result.Ok<>(new Fetched(endsOf(log), pieces));
                 }
-                if (entry.offset >= offset && entry.offset < stable && leftBytes[0] > 0) {
-                    Optional<StoredBatch> batch = Optional.of(entry)
-                            .filter(any -> entry.kind == Kind.COMMITTED)
-                            .map(this::batchOf);
-                    leftBytes[0] -= batch.map(found -> found.payload().size()).orElse(0);
-                    pieces.add(new LinkStep.Piece(entry.epoch, entry.offset + 1, batch));
-                }
+                List<Entry> records = left.subList(at, left.size()).stream()
+                        .takeWhile(entry -> entry.kind == Kind.COMMITTED
+                                && entry.epoch == first.epoch
+                                && entry.offset != log.damagedOffset)
+                        .limit(batchRecords)
+                        .toList();
+                Optional<StoredBatch> batch = records.isEmpty() ? Optional.empty() : Optional.of(batchOf(records));
+                leftBytes[0] -= batch.map(found -> found.payload().size()).orElse(0);
+                at += Math.max(1, records.size());
+                pieces.add(new LinkStep.Piece(first.epoch, left.get(at - 1).offset + 1, batch));
             }
             return new Result.Ok<>(new Fetched(endsOf(log), pieces));
         }
 
-        private StoredBatch batchOf(Entry entry) {
+        /** The records that the cleaner has removed between these are holes. */
+        private StoredBatch batchOf(List<Entry> records) {
             RecordBatchBuilder batch = RecordBatchBuilder.version2(64, BatchCompressor.NONE);
-            batch.append(entry.millis, entry.key.getBytes(UTF_8), entry.value.getBytes(UTF_8));
-            return new StoredBatch(entry.offset, entry.offset + 1, 1, 0, 0, Payload.wrap(batch.build(0, 0, 0)));
+            long base = records.get(0).offset;
+            long next = base;
+            for (Entry entry : records) {
+                if (entry.offset > next) {
+                    batch.leaveHole((int) (entry.offset - next));
+                }
+                batch.append(
+                        entry.millis,
+                        entry.key.getBytes(UTF_8),
+                        entry.value.isEmpty() ? null : entry.value.getBytes(UTF_8));
+                next = entry.offset + 1;
+            }
+            return new StoredBatch(base, next, records.size(), 0, 0, Payload.wrap(batch.build(0, 0, 0)));
         }
 
         @Override
         public void readGroups(Set<String> names, Consumer<Result<List<Group>>> answer) {
-            answerIfUp(
-                    () -> {
-                        List<Group> found = new ArrayList<>();
-                        groups.forEach((name, group) -> {
-                            Map<Partition, Position> positions = new TreeMap<>(group.positions);
-                            positions.keySet().removeIf(partition -> !names.contains(partition.topic()));
-                            Set<String> read = new TreeSet<>(group.subscribed);
-                            read.retainAll(group.hasMembers ? names : Set.of());
-                            if (!positions.isEmpty() || !read.isEmpty()) {
-                                found.add(new Group(name, group.hasMembers, positions, read));
-                            }
-                        });
-                        afterGroups.run();
-                        return found;
-                    },
+            this.<Result<List<Group>>>answer(
+                    0,
+                    () -> isDown || groups.values().stream().anyMatch(group -> group.hasStaged)
+                            ? refused(Reason.SOURCE_UNAVAILABLE)
+                            : new Result.Ok<>(groupsIn(names)),
                     holdingBack(deliverGroups, answer));
+        }
+
+        private List<Group> groupsIn(Set<String> names) {
+            List<Group> found = new ArrayList<>();
+            groups.forEach((name, group) -> {
+                Map<Partition, Position> positions = new TreeMap<>(group.positions);
+                positions.keySet().removeIf(partition -> !names.contains(partition.topic()));
+                Set<String> read = new TreeSet<>(group.subscribed);
+                read.retainAll(group.hasMembers ? names : Set.of());
+                if (!positions.isEmpty() || !read.isEmpty()) {
+                    found.add(new Group(name, group.hasMembers, positions, read));
+                }
+            });
+            afterGroups.run();
+            return found;
         }
 
         private <T> Consumer<T> holdingBack(Consumer<Runnable> delivery, Consumer<T> answer) {

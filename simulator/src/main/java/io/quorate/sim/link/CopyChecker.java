@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.link;
+
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.time.NodeClock;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkedTopic;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Compares a cluster with the model of Kafka that it copies, during a {@link Move} and after it. */
+final class CopyChecker {
+    private final Region region;
+    private final KafkaSide kafka;
+
+    /** By group id: the records of the source that a read has found in a partition. */
+    private final Map<Long, Set<SourceLog.Written>> seen = new TreeMap<>();
+
+    /** The partitions that are being read. Two reads could overtake each other. */
+    private final Set<TopicPartition> reading = new TreeSet<>();
+
+    /** The latest time that the link has named for both topics of the application; 0 if there is none. */
+    private long applicationUntilMillis;
+
+    /** Rises with each recovery or restore, which ends the promises of earlier answers. */
+    private int breaks;
+
+    CopyChecker(Region region, KafkaSide kafka) {
+        this.region = region;
+        this.kafka = kafka;
+    }
+
+    static boolean isOwn(Region region, Row row) {
+        return row.key().startsWith(region.cluster.clusterId);
+    }
+
+    /** Whether the link has promised that the group is not ahead of its output. */
+    boolean coversApplication() {
+        return applicationUntilMillis > 0;
+    }
+
+    void onBreak() {
+        breaks++;
+        seen.clear();
+        applicationUntilMillis = 0;
+    }
+
+    void check(LinkDescription link) {
+        String summary = region.note(link);
+        for (LinkedTopic topic : link.getTopicsList()) {
+            List<SourceLog> logs = kafka.logsOf(topic.getName());
+            if (topic.getState() == LinkedTopic.State.STATE_HALTED) {
+                region.cluster.sightings.met(RareState.LINK_HALTED);
+                Violation.require(
+                        logs.stream().anyMatch(SourceLog::hasChanged)
+                                || (breaks > 0 && summary.contains("promoted before a recovery")),
+                        Invariant.CHANGED_HISTORY_HALTS,
+                        "the source has lost nothing of %s, but: %s",
+                        topic.getName(),
+                        summary);
+            }
+            long untilMillis = topic.getState() == LinkedTopic.State.STATE_FOLLOWING ? link.getCopiedUntilMs() : 0;
+            for (SourceLog log : logs) {
+                if (log.partition.partition() >= topic.getPartitionsCount()) {
+                    requireCopied(log, Set.of(), untilMillis, Invariant.COPIED_UNTIL_IS_TRUE);
+                } else if (region.cluster.oneIn(3)) {
+                    read(log, untilMillis);
+                }
+            }
+        }
+        region.metIf(summary.contains("before they were copied"), RareState.SOURCE_TRIMMED_BEFORE_COPY);
+        region.metIf(summary.contains("delete.retention.ms"), RareState.COPY_MAY_LACK_TOMBSTONES);
+        if (Region.covers(link, Processor.TOPICS)) {
+            applicationUntilMillis = Math.max(applicationUntilMillis, link.getCopiedUntilMs());
+        }
+    }
+
+    /** The group id keeps the read from a topic that is copied anew. */
+    private void read(SourceLog source, long untilMillis) {
+        TopicPartition name = source.partition;
+        int breaksBefore = breaks;
+        region.cluster
+                .registry()
+                .flatMap(registry -> registry.topic(name.topic()))
+                .filter(topic -> name.partition() < topic.partitions().size() && reading.add(name))
+                .map(topic -> topic.partitions().get(name.partition()).groupId())
+                .ifPresent(groupId -> region.ask(
+                        ReadLog.of(new TopicPartition(name.topic(), name.partition(), groupId)), result -> {
+                            reading.remove(name);
+                            if (result instanceof Result.Ok<ReadLog> copy && breaks == breaksBefore) {
+                                Set<SourceLog.Written> held = compare(source, copy.value());
+                                requireCopied(source, held, untilMillis, Invariant.COPIED_UNTIL_IS_TRUE);
+                            }
+                        }));
+    }
+
+    /** Checks what holds at all times. Returns the records of the source that the copy has, in their order. */
+    Set<SourceLog.Written> compare(SourceLog source, ReadLog copy) {
+        TopicPartition name = source.partition;
+        Set<SourceLog.Written> held = new LinkedHashSet<>();
+        boolean hasOwn = false;
+        SourceLog.Written last = null;
+        for (Map.Entry<Long, Row> row : copy.rows().entrySet()) {
+            if (isOwn(region, row.getValue())) {
+                hasOwn = true;
+                continue;
+            }
+            SourceLog.Written record = source.find(row.getKey(), row.getValue())
+                    .orElseThrow(() -> Violation.of(
+                            Invariant.COPY_EQUALS_SOURCE, "the source of %s has never committed %s", name, row));
+            Violation.require(!hasOwn, Invariant.ONE_WRITER, "%s has copied %s after a record of its own", name, record);
+            Violation.require(
+                    last == null || !last.isLost() || record.history < last.lostIn,
+                    Invariant.CHANGED_HISTORY_HALTS,
+                    "%s has %s, which the source has lost, and the later %s",
+                    name,
+                    last,
+                    record);
+            held.add(record);
+            last = record;
+        }
+        for (SourceLog.Written record : source.written) {
+            boolean isPassed = last != null && record.entry.offset < last.entry.offset && record.history <= last.history;
+            Violation.require(
+                    !isPassed || held.contains(record) || !source.mustBeCopied(record),
+                    Invariant.COPY_EQUALS_SOURCE,
+                    "%s lacks %s",
+                    name,
+                    record);
+        }
+        Violation.require(
+                copy.marks().lowWatermark() <= source.highestStart(),
+                Invariant.COPY_EQUALS_SOURCE,
+                "%s has deleted records that its source keeps",
+                name);
+        Violation.require(
+                !copy.hasHoles() || copy.marks().mayHaveHoles() || copy.marks().hasAborted(),
+                Invariant.COPY_EQUALS_SOURCE,
+                "%s denies its holes",
+                name);
+        region.metIf(source.isCompacted && copy.marks().floor() > 0, RareState.COPY_COMPACTED);
+        requireLostRecordsKept(source, copy, held);
+        return held;
+    }
+
+    private void requireLostRecordsKept(SourceLog source, ReadLog copy, Set<SourceLog.Written> held) {
+        Set<SourceLog.Written> earlier = seen.computeIfAbsent(copy.marks().groupId(), first -> new LinkedHashSet<>());
+        for (SourceLog.Written record : earlier) {
+            Violation.require(
+                    !record.isLost() || source.isCompacted || held.contains(record),
+                    Invariant.CHANGED_HISTORY_HALTS,
+                    "%s had the only copy of %s, and has deleted it",
+                    source.partition,
+                    record);
+        }
+        earlier.addAll(held);
+    }
+
+    void requireCopied(SourceLog source, Set<SourceLog.Written> held, long untilMillis, Invariant invariant) {
+        for (SourceLog.Written record : source.written) {
+            Violation.require(
+                    record.entry.millis >= untilMillis || held.contains(record) || !source.mustBeCopied(record),
+                    invariant,
+                    "%s lacks %s, which is from before %d ms",
+                    source.partition,
+                    record,
+                    untilMillis - NodeClock.START_MILLIS);
+        }
+    }
+
+    /** Reads the group's offset, and then the ends of its input and its output. */
+    void checkGroup() {
+        if (!coversApplication()) {
+            return;
+        }
+        int breaksBefore = breaks;
+        long least = Optional.ofNullable(kafka.commits.lowerEntry(applicationUntilMillis))
+                .map(Map.Entry::getValue)
+                .orElse(0L);
+        region.ask(Processor.position(Optional.empty()), result -> {
+            if (result instanceof Result.Ok<Long> position && breaks == breaksBefore) {
+                Violation.require(
+                        position.value() >= least,
+                        Invariant.COPIED_UNTIL_IS_TRUE,
+                        "the group is at offset %d, but the source had %d at the time that the link has named",
+                        position.value(),
+                        least);
+                requireEnd(Processor.INPUT, position.value());
+                requireEnd(
+                        Processor.OUTPUT,
+                        Optional.ofNullable(kafka.outputEnds.floorEntry(position.value()))
+                                .map(Map.Entry::getValue)
+                                .orElse(0L));
+            }
+        });
+    }
+
+    private void requireEnd(TopicPartition partition, long least) {
+        int breaksBefore = breaks;
+        region.<Marks>ask((node, answer) -> node.tail(partition, ReadConsistency.LEADER, answer), result -> {
+            if (result instanceof Result.Ok<Marks> marks && breaks == breaksBefore) {
+                Violation.require(
+                        marks.value().highWatermark() >= least,
+                        Invariant.CONSUMED_INPUT_HAS_OUTPUT,
+                        "the group needs %s up to offset %d, but it ends at %d",
+                        partition,
+                        least,
+                        marks.value().highWatermark());
+            }
+        });
+    }
+}

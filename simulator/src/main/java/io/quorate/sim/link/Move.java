@@ -1,0 +1,426 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.link;
+
+import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.link.LinkTable;
+import io.quorate.raft.log.Payload;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.recovery.UncheckedCluster;
+import io.quorate.v1.CreateLinkRequest;
+import io.quorate.v1.CreateLinkResponse;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkSelection;
+import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/**
+ * A cluster copies a model of Kafka, and is promoted: in the midst of the faults, or after them. Its own producers try all the time,
+ * and its application goes on where Kafka's has stopped.
+ */
+final class Move {
+    private enum Plan {
+        /** The operator promotes only after the faults. */
+        WAIT,
+        PROMOTE,
+        FORCE
+    }
+
+    /** A planned promotion that has found an obstacle. */
+    private record Attempt(long sentMillis, long answeredMillis) {}
+
+    private final Region region;
+    private final UncheckedCluster cluster;
+    private final KafkaSide kafka;
+    private final CopyChecker checker;
+    private final Processor processor;
+    private final Optional<InputQueue> queue;
+    private final Plan plan;
+    private final long bytesPerSecond;
+    private final List<Attempt> attempts = new ArrayList<>();
+
+    /** By partition and offset: the records that this cluster has acknowledged. */
+    private final Map<TopicPartition, Map<Long, Row>> acknowledged = new TreeMap<>();
+
+    private final Set<String> deletedHere = new TreeSet<>();
+    private boolean isPromoting;
+    private long firstPromotionMillis = Long.MAX_VALUE;
+    private boolean hasForced;
+
+    /** Whether a promotion was forced before the link had promised anything for the application. */
+    private boolean mayLackOutputs;
+
+    private int values;
+
+    Move(Region region) {
+        this.region = region;
+        cluster = region.cluster;
+        kafka = new KafkaSide(cluster);
+        checker = new CopyChecker(region, kafka);
+        processor = new Processor(region);
+        queue = kafka.hasApplication() && cluster.oneIn(4) ? Optional.of(new InputQueue(region)) : Optional.empty();
+        plan = cluster.any(List.of(Plan.values()));
+        bytesPerSecond = cluster.oneIn(8) ? 30_000 : 0;
+        cluster.nodes.forEach(node -> node.call(kafka.source::seenFrom));
+    }
+
+    /** Returns when the faults have ended, in ms. */
+    long run() {
+        IntStream.range(0, cluster.prng.nextInt(60)).forEach(any -> kafka.step());
+        region.faults.start();
+        if (!cluster.oneIn(5)) {
+            region.await("the link", creation(), CreateLinkResponse::getCreated);
+            work(cluster.prng.nextInt(2_000));
+        }
+        for (int left = 2 + cluster.prng.nextInt(2); left > 0; left--) {
+            if (left == 1 && plan != Plan.WAIT) {
+                beginPromoting();
+            }
+            work(cluster.prng.nextInt(isPromoting ? 1_500 : 600));
+            beginFaults();
+            work(cluster.prng.nextInt(1_500));
+            if (!cluster.oneIn(4)) {
+                region.faults.end();
+                kafka.endFaults();
+            }
+        }
+        region.faults.endForGood();
+        kafka.endFaults();
+        long calmMillis = cluster.time.nowMillis();
+        kafka.settle();
+        finish();
+        return calmMillis;
+    }
+
+    private void beginFaults() {
+        int where = cluster.prng.nextInt(3);
+        if (where > 0) {
+            region.faults.beginAny();
+        }
+        if (where < 2) {
+            kafka.beginFault();
+        }
+    }
+
+    private void work(int millis) {
+        for (int left = millis; left > 0; left -= Region.STEP_MILLIS) {
+            kafka.step();
+            if (cluster.oneIn(5)) {
+                region.ask(Region.description(), this::onDescribed);
+            }
+            if (cluster.oneIn(4)) {
+                checker.checkGroup();
+            }
+            if (cluster.oneIn(isPromoting ? 2 : 10)) {
+                produce(cluster.any(List.copyOf(kafka.logs.keySet())));
+            }
+            if (isPromoting && kafka.hasApplication() && cluster.oneIn(3)) {
+                processor.step();
+            }
+            if (cluster.oneIn(3)) {
+                queue.ifPresent(InputQueue::step);
+            }
+            if (cluster.oneIn(isPromoting ? 6 : 30)) {
+                runAnyCommand();
+            }
+            cluster.pass(Region.STEP_MILLIS);
+        }
+    }
+
+    // ---- this cluster's producers
+
+    private void produce(TopicPartition partition) {
+        if (!partition.equals(Processor.OUTPUT)) {
+            Row row = newRow();
+            region.ask(appending(partition, row), result -> result.ifOkOrElse(offset -> onAcknowledged(partition, offset, row), refusal -> {}));
+        }
+    }
+
+    private Row newRow() {
+        String name = cluster.clusterId + "-" + values++;
+        return new Row(cluster.wallMillis(), name, Row.padded(name, cluster.prng));
+    }
+
+    private static Region.Request<Long> appending(TopicPartition partition, Row row) {
+        Payload batch = Row.batchOf(List.of(row), 0, 0);
+        return (node, answer) -> Region.append(node.openAppend(partition, OptionalLong.empty()), batch, answer);
+    }
+
+    private void onAcknowledged(TopicPartition partition, long offset, Row row) {
+        Violation.require(
+                firstPromotionMillis <= cluster.wallMillis(),
+                Invariant.ONE_WRITER,
+                "%s takes a record before any promotion",
+                partition);
+        acknowledged.computeIfAbsent(partition, first -> new TreeMap<>()).put(offset, row);
+    }
+
+    // ---- the operator
+
+    private void onDescribed(Result<LinkDescription> result) {
+        if (result.isRefusedAs(Reason.UNKNOWN_LINK) && !isPromoting) {
+            create();
+        }
+        result.ifOkOrElse(
+                link -> {
+                    checker.check(link);
+                    link.getTopicsList().stream()
+                            .filter(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED && cluster.oneIn(12))
+                            .forEach(topic -> copyAnew(topic.getName()));
+                },
+                refusal -> {});
+    }
+
+    private void copyAnew(String topic) {
+        deletedHere.add(topic);
+        region.<Boolean>command(
+                "delete " + topic,
+                (node, answer) -> node.deleteTopic(topic, 0, answer),
+                result -> region.metIf(result instanceof Result.Ok, RareState.HALTED_TOPIC_DELETED));
+    }
+
+    /** The operator may overlook a producer, which may also wake up in the midst of the promotion. */
+    private void beginPromoting() {
+        isPromoting = true;
+        if (plan == Plan.PROMOTE && !cluster.oneIn(8)) {
+            kafka.stopClients(true);
+        }
+    }
+
+    private void runAnyCommand() {
+        switch (cluster.prng.nextInt(isPromoting ? 12 : 3)) {
+            case 0 -> create();
+            case 1 -> region.command("delete", Region.deletion(), any -> {});
+            case 2 -> promote(PromoteLinkRequest.newBuilder().setDryRun(true).setForce(cluster.oneIn(2)));
+            default -> {
+                PromoteLinkRequest.Builder request =
+                        PromoteLinkRequest.newBuilder().setForce(plan == Plan.FORCE && !cluster.oneIn(4));
+                if (cluster.oneIn(5)) {
+                    String topic = cluster.any(List.copyOf(kafka.source.topics.keySet()));
+                    request.addAllTopics(Processor.TOPICS.contains(topic) ? Processor.TOPICS : List.of(topic));
+                }
+                promote(request.setAcceptDifferences(cluster.oneIn(3)));
+            }
+        }
+    }
+
+    /** A link that is created again leaves out the topics that the last one has promoted. */
+    private Region.Request<CreateLinkResponse> creation() {
+        LinkSelection.Builder selection = Region.ALL.toBuilder();
+        cluster.registry().stream()
+                .flatMap(registry -> registry.links().topicsOf("").stream())
+                .forEach(topic -> selection.addExcludedTopics(topic.getTopic()));
+        return Region.creation(
+                CreateLinkRequest.newBuilder().setSelection(selection).setMaxBytesPerSecond(bytesPerSecond));
+    }
+
+    private void create() {
+        region.command("create", creation(), any -> {});
+        if (cluster.oneIn(8)) {
+            region.faults.interrupt(200);
+        }
+    }
+
+    private void promote(PromoteLinkRequest.Builder request) {
+        region.command("promote " + request.toString().replace('\n', ' '), promotion(request), result -> {
+            if (result instanceof Result.Ok<PromoteLinkResponse> state && !request.getDryRun()) {
+                region.note("  obstacles: " + state.value().getObstaclesList());
+                region.metIf(state.value().getDone(), RareState.PROMOTED_DURING_FAULTS);
+                if (state.value().getObstaclesCount() == 0 && plan == Plan.PROMOTE && !kafka.isSettled() && cluster.oneIn(2)) {
+                    kafka.stopClients(false);
+                }
+            }
+        });
+        if (!request.getDryRun() && cluster.oneIn(6)) {
+            region.faults.interrupt(request.getForce() ? 150 : 1_500);
+        }
+    }
+
+    private Region.Request<PromoteLinkResponse> promotion(PromoteLinkRequest.Builder options) {
+        Region.Request<PromoteLinkResponse> request = Region.promotion(options);
+        boolean isForced = options.getForce();
+        if (!options.getDryRun()) {
+            firstPromotionMillis = Math.min(firstPromotionMillis, cluster.wallMillis());
+            hasForced |= isForced;
+            mayLackOutputs |= isForced && !checker.coversApplication();
+        }
+        return (node, answer) -> {
+            long sentMillis = cluster.wallMillis();
+            request.run(node, result -> {
+                if (result instanceof Result.Ok<PromoteLinkResponse> state && state.value().getObstaclesCount() > 0 && !isForced) {
+                    cluster.sightings.met(RareState.PROMOTION_WAITED);
+                    attempts.add(new Attempt(sentMillis, cluster.wallMillis()));
+                }
+                answer.accept(result);
+            });
+        };
+    }
+
+    // ---- the end
+
+    private void finish() {
+        long calmMillis = cluster.wallMillis();
+        region.await(() -> "the link to catch up: " + region.awaitDescription(), () -> hasCaughtUp(calmMillis));
+        boolean[] accepts = {false};
+        List<Result<PromoteLinkResponse>> answers = new ArrayList<>();
+        region.await(() -> "the promotion: " + answers.get(answers.size() - 1), () -> {
+            Result<PromoteLinkResponse> result = region.call(
+                    cluster.up(), promotion(PromoteLinkRequest.newBuilder().setAcceptDifferences(accepts[0])));
+            answers.add(result);
+            if (result instanceof Result.Ok<PromoteLinkResponse> state) {
+                region.note("> promote: " + state.value().getObstaclesList());
+                accepts[0] |= state.value().getObstaclesList().toString().contains("--accept-differences");
+                return state.value().getDone();
+            }
+            if (result.isRefusedAs(Reason.UNKNOWN_LINK)) {
+                // An earlier deletion has come through.
+                region.call(cluster.up(), creation());
+            }
+            return false;
+        });
+        if (cluster.oneIn(2)) {
+            region.await("the deletion of the link", Region.deletion());
+        }
+        LinkTable table = cluster.registry().orElseThrow().links();
+        for (String topic : kafka.source.topics.keySet()) {
+            table.topic(topic).ifPresentOrElse(this::checkPromoted, () -> checkAbsent(topic));
+        }
+        if (Processor.TOPICS.stream().allMatch(topic -> table.topic(topic).isPresent())) {
+            processor.finish();
+            processor.check(hasForced, input -> mayLackOutputs);
+            queue.ifPresent(InputQueue::finish);
+        }
+    }
+
+    /** A topic that the link has not found yet is left to the promotion, which looks for it at once. */
+    private boolean hasCaughtUp(long calmMillis) {
+        Optional<LinkDescription> found = region.awaitDescription();
+        if (found.isEmpty()) {
+            region.call(cluster.up(), creation());
+            return false;
+        }
+        LinkDescription link = found.get();
+        checker.check(link);
+        checker.checkGroup();
+        return link.getTopicsList().stream().allMatch(topic -> switch (topic.getState()) {
+            case STATE_FOLLOWING -> link.getCopiedUntilMs() > calmMillis;
+            case STATE_HALTED, STATE_PROMOTED -> true;
+            default -> false;
+        });
+    }
+
+    private void checkAbsent(String topic) {
+        Violation.require(
+                hasForced || deletedHere.contains(topic) || kafka.createdMillis.getOrDefault(topic, 0L) >= firstPromotionMillis,
+                Invariant.PROMOTION_LOSES_NOTHING,
+                "the link is promoted without the topic %s",
+                topic);
+    }
+
+    private void checkPromoted(StoredLinkedTopic topic) {
+        // The deciding request has begun after each attempt that had failed by then.
+        long decidedMillis = attempts.stream()
+                .filter(attempt -> attempt.answeredMillis() < topic.getCompleteMs())
+                .mapToLong(Attempt::sentMillis)
+                .reduce(firstPromotionMillis, Math::max);
+        boolean isExact = !topic.getForced() && !topic.getMayDiffer();
+        for (SourceLog source : kafka.logsOf(topic.getTopic())) {
+            int number = source.partition.partition();
+            if (number >= topic.getEndOffsetsCount()) {
+                checker.requireCopied(source, Set.of(), isExact ? decidedMillis : 0, Invariant.PROMOTION_LOSES_NOTHING);
+                continue;
+            }
+            if (!source.partition.equals(Processor.OUTPUT)) {
+                Row row = newRow();
+                onAcknowledged(source.partition, region.await("an append", appending(source.partition, row)), row);
+            }
+            ReadLog copy = readFromAnyReplica(source.partition);
+            Set<SourceLog.Written> held = checker.compare(source, copy);
+            checkOwnRecords(topic, source, copy, topic.getForced() ? Long.MAX_VALUE : decidedMillis);
+            held.forEach(record -> Violation.require(
+                    record.entry.offset < topic.getRecordsEnds(number),
+                    Invariant.ONE_WRITER,
+                    "%s has copied %s after its release",
+                    source.partition,
+                    record));
+            if (isExact) {
+                checkExact(source, held, decidedMillis);
+            }
+            region.metIf(
+                    topic.getForced() && source.written.stream().anyMatch(each -> !held.contains(each) && source.mustBeCopied(each)),
+                    RareState.FORCE_LOST_RECORDS);
+        }
+    }
+
+    private ReadLog readFromAnyReplica(TopicPartition partition) {
+        Region.Request<ReadLog> request = ReadLog.of(partition, ReadConsistency.LINEARIZABLE_ANY_REPLICA);
+        return region.call(List.of(cluster.any(cluster.up())), request) instanceof Result.Ok<ReadLog> read
+                ? read.value()
+                : region.await("a read of " + partition, request);
+    }
+
+    /** @param untilMillis no offset that the source has given before this time may be given again */
+    private void checkOwnRecords(StoredLinkedTopic topic, SourceLog source, ReadLog copy, long untilMillis) {
+        long given = source.written.stream()
+                .filter(record -> record.entry.millis < untilMillis && (topic.getForced() || !source.hasChanged()))
+                .mapToLong(record -> record.entry.offset)
+                .reduce(-1, Math::max);
+        copy.rows().headMap(given, true).forEach((offset, row) -> Violation.require(
+                !CopyChecker.isOwn(region, row),
+                topic.getForced() ? Invariant.NO_OFFSET_IS_GIVEN_TWICE : Invariant.PROMOTION_LOSES_NOTHING,
+                "%s gives offset %d to %s, but its source has given offsets up to %d",
+                source.partition,
+                offset,
+                row,
+                given));
+        acknowledged.getOrDefault(source.partition, Map.of()).forEach((offset, row) -> Violation.require(
+                row.equals(copy.rows().get(offset)) || deletedHere.contains(topic.getTopic()),
+                Invariant.PROMOTION_LOSES_NOTHING,
+                "%s has lost its own record %s at offset %d",
+                source.partition,
+                row,
+                offset));
+    }
+
+    /** The link has said that the copy equals its source as that was at this time or later. */
+    private void checkExact(SourceLog source, Set<SourceLog.Written> held, long decidedMillis) {
+        checker.requireCopied(source, held, decidedMillis, Invariant.PROMOTION_LOSES_NOTHING);
+        if (source.changedMillis() >= decidedMillis) {
+            return;
+        }
+        held.forEach(record -> Violation.require(
+                !record.isLost(),
+                Invariant.CHANGED_HISTORY_HALTS,
+                "%s is promoted as equal, but its source has lost %s",
+                source.partition,
+                record));
+        if (source.isCompacted && source.written.stream().allMatch(record -> record.entry.millis < decidedMillis)) {
+            Map<String, String> here =
+                    Row.tableOf(held.stream().map(record -> Row.of(record.entry)).toList());
+            Map<String, String> there =
+                    Row.tableOf(source.log().committed().stream().map(Row::of).toList());
+            Violation.require(
+                    here.equals(there),
+                    Invariant.COPY_EQUALS_SOURCE,
+                    "%s is promoted with the values %s, but its source has %s",
+                    source.partition,
+                    here,
+                    there);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.link;
+
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.machine.UncheckedNode;
+import io.quorate.sim.recovery.Faults;
+import io.quorate.sim.recovery.UncheckedCluster;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** The faults of one cluster. Most hit the leader of the registry or of a partition. */
+final class RegionFaults {
+    private final UncheckedCluster cluster;
+    private final Faults faults;
+
+    /** The nodes that were asked to stop. One that is not done when the faults end is killed. */
+    private final Set<UncheckedNode> stopping = new LinkedHashSet<>();
+
+    private boolean isCalm;
+
+    RegionFaults(UncheckedCluster cluster) {
+        this.cluster = cluster;
+        this.faults = new Faults(cluster);
+    }
+
+    void start() {
+        cluster.nodes.forEach(faults::start);
+        cluster.network.delayExchanges(cluster.any(List.of(0, 0, 100)));
+    }
+
+    void beginAny() {
+        List<Long> groups = new ArrayList<>();
+        cluster.registry()
+                .ifPresent(registry -> registry.allPartitions().forEach(each -> groups.add(each.groupId())));
+        begin(groups.isEmpty() || cluster.oneIn(3) ? GroupName.METADATA.groupId() : cluster.any(groups));
+    }
+
+    /** Hits the node that works on the operator's command, now or soon. */
+    void interrupt(int withinMillis) {
+        cluster.time.schedule(1_000L * cluster.prng.nextInt(1_000 * withinMillis), "link-interrupt", () -> {
+            if (!isCalm) {
+                cluster.sightings.met(RareState.LINK_COMMAND_INTERRUPTED);
+                begin(GroupName.METADATA.groupId());
+            }
+        });
+    }
+
+    private void begin(long groupId) {
+        if (cluster.up().isEmpty()) {
+            return;
+        }
+        UncheckedNode other = cluster.any(cluster.up());
+        UncheckedNode node = cluster.leaderOf(groupId)
+                .filter(leader -> !cluster.oneIn(5))
+                .map(leader -> cluster.nodeOf(leader.raft().self()))
+                .orElse(other);
+        switch (cluster.prng.nextInt(12)) {
+            case 0, 1 -> faults.kill(node);
+            case 2 -> {
+                faults.kill(node);
+                faults.start(node);
+            }
+            case 3 -> cluster.nodes.forEach(faults::kill);
+            case 4 -> faults.fill(node);
+            case 5 -> faults.cut(node);
+            case 6 -> {
+                cluster.note(node.id(), "! its disk hangs");
+                node.hangDisk();
+            }
+            case 7 -> {
+                cluster.note(node.id(), "! its disk is slow");
+                node.slowDisk(true);
+            }
+            case 8 -> {
+                cluster.note(node.id(), "stops");
+                stopping.add(node);
+                node.stop();
+            }
+            case 9, 10 -> {
+                cluster.note(node.id(), "! freezes");
+                node.freeze();
+            }
+            default -> deafen(node, groupId);
+        }
+    }
+
+    void deafen(UncheckedNode node, long groupId) {
+        cluster.note(node.id(), "! gets no news of g" + groupId);
+        cluster.network.echo(node.id(), groupId, 500 + cluster.prng.nextInt(1_000));
+    }
+
+    void end() {
+        for (UncheckedNode node : cluster.nodes) {
+            node.thaw();
+            node.slowDisk(false);
+            if (stopping.remove(node)) {
+                faults.kill(node);
+            }
+        }
+        faults.end();
+        cluster.nodes.forEach(faults::start);
+    }
+
+    /** No further fault begins. */
+    void endForGood() {
+        isCalm = true;
+        end();
+        cluster.network.makeReliable();
+    }
+}

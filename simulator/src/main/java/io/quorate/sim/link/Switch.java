@@ -1,0 +1,494 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.link;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.groups.api.GroupApi;
+import io.quorate.node.links.source.QuorateSource;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.recovery.UncheckedCluster;
+import io.quorate.v1.CreateLinkRequest;
+import io.quorate.v1.CreateLinkResponse;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.PromoteLinkRequest;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Two clusters, of which the second begins as the standby of the first. Producers and an application try both all the time. The
+ * operator runs any command on any side, also twice at once, and is interrupted.
+ */
+final class Switch {
+    private static final TopicPartition TABLE = new TopicPartition("table", 0);
+    private static final String SHARED_KEY = "key-";
+    private static final int KEYS = 4;
+
+    /** No run writes so many records, so only the hole of a forced promotion has so many offsets. */
+    static final long LARGE_HOLE = 1_000_000;
+
+    /** @param end the first offset that the promotion has meant for the producers */
+    private record Promotion(boolean isForced, long end) {}
+
+    /**
+     * A record that a cluster has acknowledged.
+     *
+     * @param promotion the last one of that cluster
+     */
+    private record Acknowledged(Region by, long millis, long offset, Row row, Optional<Promotion> promotion) {
+        /**
+         * The guide allows force at a fenced source only if the standby is lost. A standby that is in the midst of its own promotion
+         * may copy the source's hole, before its decision or after it. Both then write behind that hole.
+         */
+        boolean sharesHoleOf(Acknowledged other) {
+            return other.promotion
+                    .filter(theirs -> theirs.isForced() && theirs.end() > LARGE_HOLE)
+                    .flatMap(theirs -> promotion.filter(own ->
+                            own.end() < theirs.end() - LARGE_HOLE || (!own.isForced() && own.end() >= theirs.end())))
+                    .isPresent();
+        }
+
+        @Override
+        public String toString() {
+            return row + " at offset " + offset + " of " + by.cluster.clusterId + " after " + promotion;
+        }
+    }
+
+    private final List<Region> regions;
+    private final UncheckedCluster cluster;
+    private final boolean mayForce;
+    private final long oneWayMillis;
+    private final List<TopicPartition> partitions = new ArrayList<>(List.of(Processor.INPUT));
+    private final Map<Region, Processor> processors = new LinkedHashMap<>();
+    private final Map<Region, InputQueue> queues = new LinkedHashMap<>();
+    private final Map<TopicPartition, List<Acknowledged>> acknowledged = new TreeMap<>();
+    private final List<ReverseCommand> reversals = new ArrayList<>();
+
+    /** The values of the records that reversals have saved. */
+    private final Set<String> saved = new TreeSet<>();
+
+    /** Whether the nodes of the two cannot reach each other. The operator reaches both. */
+    private boolean isCut;
+
+    private boolean isCalm;
+    private boolean hasForced;
+
+    /** Whether a promotion was forced while the link promised nothing for the application. */
+    private boolean mayLackOutputs;
+
+    /** A reversal leaves a group alone that only the old side has. The operator must delete it once the new side has it too. */
+    private boolean isGroupCopied;
+
+    /** The producers pause until then. A promotion takes a source that is quiet for a source that is stopped. */
+    private long quietUntilMillis;
+
+    private int finishedReversals;
+    private int values;
+
+    Switch(Region first, Region second) {
+        regions = List.of(first, second);
+        cluster = first.cluster;
+        mayForce = cluster.oneIn(2);
+        oneWayMillis = cluster.any(List.of(2, 15, 50));
+        int kind = cluster.prng.nextInt(4);
+        if (kind < 2) {
+            partitions.add(Processor.OUTPUT);
+            regions.forEach(region -> processors.put(region, new Processor(region)));
+        } else {
+            partitions.add(kind == 2 ? TABLE : new TopicPartition(Processor.INPUT.topic(), 1));
+        }
+        if (cluster.oneIn(6)) {
+            regions.forEach(region -> queues.put(region, new InputQueue(region)));
+        }
+        for (Region region : regions) {
+            Remote remote = new Remote(otherThan(region).cluster);
+            region.cluster.nodes.forEach(
+                    node -> node.call(loop -> name -> new Result.Ok<>(new QuorateSource(loop, remote))));
+        }
+    }
+
+    private final class Remote implements QuorateSource.Remote {
+        private final UncheckedCluster other;
+
+        Remote(UncheckedCluster other) {
+            this.other = other;
+        }
+
+        @Override
+        public String clusterId() {
+            return other.clusterId;
+        }
+
+        @Override
+        public boolean isReachable() {
+            return !isCut;
+        }
+
+        @Override
+        public long oneWayMillis() {
+            return oneWayMillis;
+        }
+
+        @Override
+        public int registryLeader() {
+            return other.leaderOf(GroupName.METADATA.groupId())
+                    .map(leader -> other.nodeOf(leader.raft().self()).id())
+                    .orElse(0);
+        }
+
+        @Override
+        public boolean enter(int id, Consumer<QuorateSource.Node> task) {
+            if (id == 0 || !other.nodes.get(id - 1).isUp()) {
+                return false;
+            }
+            other.nodes
+                    .get(id - 1)
+                    .onLoop(runtime -> task.accept(
+                            new QuorateSource.Node(runtime.api(), runtime.security().state())));
+            return true;
+        }
+    }
+
+    private Region otherThan(Region region) {
+        return regions.get(1 - regions.indexOf(region));
+    }
+
+    private List<String> topics() {
+        return partitions.stream().map(TopicPartition::topic).distinct().toList();
+    }
+
+    /** Returns when the faults have ended, in ms. */
+    long run() {
+        found();
+        for (int left = 2 + cluster.prng.nextInt(3); left > 0; left--) {
+            work(cluster.prng.nextInt(1_500));
+            if (cluster.oneIn(4)) {
+                cluster.note(0, "! the clusters cannot reach each other");
+                isCut = true;
+            } else {
+                cluster.any(regions).faults.beginAny();
+            }
+            work(cluster.prng.nextInt(1_200));
+            isCut = false;
+            regions.forEach(region -> region.faults.end());
+        }
+        isCalm = true;
+        reversals.forEach(ReverseCommand::interrupt);
+        regions.forEach(region -> region.faults.endForGood());
+        long calmMillis = cluster.time.nowMillis();
+        finish();
+        return calmMillis;
+    }
+
+    private void found() {
+        regions.forEach(region -> region.faults.start());
+        Region first = regions.get(0);
+        for (String topic : topics()) {
+            int count = (int) partitions.stream().filter(each -> each.topic().equals(topic)).count();
+            TopicSettings plain = TopicSettings.DEFAULT.with(TopicSetting.SEGMENT_MS, 600L);
+            TopicSettings settings = topic.equals(TABLE.topic())
+                    ? plain.compacted().with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.1)
+                    : plain;
+            first.<ClusterView.TopicView>await(
+                    "a topic",
+                    (node, answer) -> node.createTopic(topic, count, 0, settings, created -> answer.accept(node.topic(topic))));
+        }
+        Region second = regions.get(1);
+        second.await("the link", creation(false), CreateLinkResponse::getCreated);
+        second.await("its topics", Region.description(), this::hasAllTopics);
+    }
+
+    private Region.Request<CreateLinkResponse> creation(boolean isDryRun) {
+        return Region.creation(CreateLinkRequest.newBuilder().setSelection(Region.ALL).setDryRun(isDryRun));
+    }
+
+    private boolean hasAllTopics(LinkDescription link) {
+        return link.getTopicsCount() == topics().size();
+    }
+
+    private void work(int millis) {
+        for (int left = millis; left > 0; left -= Region.STEP_MILLIS) {
+            Region region = cluster.any(regions);
+            if (cluster.oneIn(60)) {
+                quietUntilMillis = cluster.time.nowMillis() + cluster.prng.nextInt(2_500);
+            }
+            if (cluster.time.nowMillis() >= quietUntilMillis) {
+                produce(region, cluster.any(partitions));
+                if (cluster.oneIn(3)) {
+                    Optional.ofNullable(processors.get(region)).ifPresent(Processor::step);
+                }
+            }
+            if (cluster.oneIn(2)) {
+                Optional.ofNullable(queues.get(region)).ifPresent(InputQueue::step);
+            }
+            if (cluster.oneIn(5)) {
+                region.ask(Region.description(), result -> result.ifOkOrElse(link -> check(region, link), refusal -> {}));
+            }
+            if (cluster.oneIn(8)) {
+                region.ask(Region.description(), result -> runAnyCommand(region, result));
+            }
+            cluster.pass(Region.STEP_MILLIS);
+        }
+    }
+
+    // ---- producers
+
+    private void produce(Region region, TopicPartition partition) {
+        if (!partition.equals(Processor.OUTPUT)) {
+            region.ask(appending(region, partition), any -> {});
+        }
+    }
+
+    /** An acknowledgement counts even if the producer has given up. */
+    private Region.Request<Long> appending(Region region, TopicPartition partition) {
+        return (node, answer) -> {
+            String name = "v" + values++;
+            boolean shares = partition.equals(TABLE) && !cluster.oneIn(3);
+            Row row = new Row(
+                    cluster.wallMillis(), shares ? SHARED_KEY + cluster.prng.nextInt(KEYS) : name, Row.padded(name, cluster.prng));
+            Region.append(node.openAppend(partition, OptionalLong.empty()), Row.batchOf(List.of(row), 0, 0), result -> {
+                result.ifOkOrElse(offset -> region.after(0, () -> onAcknowledged(region, partition, offset, row)), refusal -> {});
+                answer.accept(result);
+            });
+        };
+    }
+
+    private void onAcknowledged(Region region, TopicPartition partition, long offset, Row row) {
+        Optional<Promotion> promotion = region.cluster
+                .registry()
+                .flatMap(registry -> registry.links().topic(partition.topic()))
+                .filter(topic -> topic.getEndOffsetsCount() > 0)
+                .map(topic -> new Promotion(topic.getForced(), topic.getEndOffsets(partition.partition())));
+        Acknowledged record = new Acknowledged(region, cluster.wallMillis(), offset, row, promotion);
+        for (Acknowledged earlier : acknowledgedIn(partition)) {
+            Violation.require(
+                    earlier.offset() != offset || earlier.sharesHoleOf(record) || record.sharesHoleOf(earlier),
+                    hasForced ? Invariant.NO_OFFSET_IS_GIVEN_TWICE : Invariant.ONE_WRITER,
+                    "%s has %s, and %s",
+                    partition,
+                    earlier,
+                    record);
+        }
+        acknowledgedIn(partition).add(record);
+    }
+
+    private List<Acknowledged> acknowledgedIn(TopicPartition partition) {
+        return acknowledged.computeIfAbsent(partition, first -> new ArrayList<>());
+    }
+
+    // ---- the operator
+
+    private void runAnyCommand(Region region, Result<LinkDescription> described) {
+        if (isCalm) {
+            return;
+        }
+        Optional<LinkDescription> link =
+                described instanceof Result.Ok<LinkDescription> found ? Optional.of(found.value()) : Optional.empty();
+        reversals.removeIf(ReverseCommand::isOver);
+        switch (cluster.prng.nextInt(12)) {
+            // While a reversal has deleted all topics of a side, the other could get a link without topics.
+            case 0 -> region.command("create", creation(!saved.isEmpty() || hasForced), any -> {});
+            case 1 -> {
+                // That gives up the way back if the link is promoted, so it is rare then.
+                if (link.filter(found -> !found.getPromoted()).isPresent() || cluster.oneIn(4)) {
+                    region.command("delete", Region.deletion(), any -> {});
+                }
+            }
+            case 2 -> {
+                // Nothing stops the source's producers, so the operator may promote only where that is refused or over.
+                boolean isHarmless = link.filter(found -> found.getFenced() || found.getPromoted()).isPresent();
+                region.command("promote", Region.promotion(PromoteLinkRequest.newBuilder().setDryRun(!isHarmless)), any -> {});
+            }
+            case 3, 4 -> link.filter(found -> mayForce && hasAllTopics(found)).ifPresent(found -> force(region, found));
+            case 5 -> {
+                if (!reversals.isEmpty()) {
+                    cluster.any(reversals).interrupt();
+                }
+            }
+            default -> {
+                if (reversals.size() < 2) {
+                    reverse(region);
+                    if (cluster.oneIn(8)) {
+                        cluster.any(regions).faults.interrupt(1_800);
+                    }
+                }
+            }
+        }
+    }
+
+    private void force(Region region, LinkDescription link) {
+        hasForced = true;
+        mayLackOutputs |= !link.getPromoted() && !Region.covers(link, Processor.TOPICS);
+        region.command(
+                "promote --force",
+                Region.promotion(PromoteLinkRequest.newBuilder().setForce(true)),
+                result -> region.metIf(result instanceof Result.Ok && link.getFenced(), RareState.FENCE_ENDED_BY_FORCE));
+        if (cluster.oneIn(4)) {
+            region.faults.interrupt(150);
+        }
+    }
+
+    private ReverseCommand reverse(Region here) {
+        ReverseCommand command = new ReverseCommand(here, otherThan(here), cluster.oneIn(2), this::onSaved, () -> {
+            cluster.sightings.met(++finishedReversals == 1 ? RareState.LINK_REVERSED : RareState.LINK_REVERSED_TWICE);
+        });
+        reversals.add(command);
+        command.start();
+        return command;
+    }
+
+    private void onSaved(Row row) {
+        Violation.require(
+                hasForced, Invariant.PROMOTION_LOSES_NOTHING, "a planned switch has left %s at the source", row);
+        saved.add(row.value());
+    }
+
+    // ---- checks
+
+    private void check(Region region, LinkDescription link) {
+        String summary = region.note(link);
+        Violation.require(
+                link.getTopicsList().stream().noneMatch(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED),
+                Invariant.CHANGED_HISTORY_HALTS,
+                "the source has lost nothing, but: %s",
+                summary);
+        isGroupCopied |= finishedReversals == 0 && !hasForced && link.getGroups() > 0 && link.getTroublesCount() == 0;
+        TopicPartition partition = cluster.any(partitions);
+        if (Region.covers(link, List.of(partition.topic()))) {
+            region.ask(ReadLog.of(partition), result -> result.ifOkOrElse(
+                    log -> requireRecords(partition, List.of(log), link.getCopiedUntilMs(), Invariant.COPIED_UNTIL_IS_TRUE),
+                    refusal -> {}));
+        }
+    }
+
+    /** One of these logs has each record that was acknowledged before this time, unless a reversal has saved it. */
+    private void requireRecords(TopicPartition partition, List<ReadLog> logs, long untilMillis, Invariant invariant) {
+        acknowledgedIn(partition).forEach(record -> Violation.require(
+                record.millis() >= untilMillis
+                        || record.row().key().startsWith(SHARED_KEY)
+                        || saved.contains(record.row().value())
+                        || logs.stream().anyMatch(log -> record.row().equals(log.rows().get(record.offset()))),
+                invariant,
+                "%s lacks %s", partition, record));
+    }
+
+    private void finish() {
+        List<Region> writers = new ArrayList<>();
+        regions.get(0).await(() -> "a reversal: " + reversals.get(reversals.size() - 1).reasons(), () -> {
+            if (!reversals.stream().allMatch(ReverseCommand::isOver)) {
+                return false;
+            }
+            return settle(writers);
+        });
+        if (writers.isEmpty()) {
+            checkWithoutLink();
+        } else {
+            checkWithStandby(writers.get(0));
+        }
+    }
+
+    /** Begins a reversal unless one cluster follows the other, or the operator has deleted the link that it needs. */
+    private boolean settle(List<Region> writers) {
+        Region one = cluster.any(regions);
+        for (Region here : List.of(one, otherThan(one))) {
+            Optional<LinkDescription> link = here.awaitDescription().filter(found -> !found.getFenced());
+            if (link.isEmpty()) {
+                continue;
+            }
+            here.note(link.get());
+            Optional<LinkDescription> theirs = otherThan(here).awaitDescription();
+            if (theirs.isEmpty() && !link.get().getPromoted() && finishedReversals > 0) {
+                writers.add(otherThan(here));
+                return true;
+            }
+            reverse(here);
+            return false;
+        }
+        return true;
+    }
+
+    private void checkWithoutLink() {
+        for (TopicPartition partition : partitions) {
+            List<ReadLog> logs = regions.stream()
+                    .filter(region -> region.cluster.registry().flatMap(registry -> registry.topic(partition.topic())).isPresent())
+                    .map(region -> region.await("a read", ReadLog.of(partition)))
+                    .toList();
+            requireRecords(partition, logs, Long.MAX_VALUE, Invariant.PROMOTION_LOSES_NOTHING);
+        }
+    }
+
+    private void checkWithStandby(Region writer) {
+        Region standby = otherThan(writer);
+        for (TopicPartition partition : partitions) {
+            Violation.require(
+                    standby.call(standby.cluster.up(), appending(standby, partition)) instanceof Result.Refused,
+                    Invariant.ONE_WRITER,
+                    "the standby takes a record in %s",
+                    partition);
+            if (!partition.equals(Processor.OUTPUT)) {
+                writer.await("an append", appending(writer, partition));
+            }
+        }
+        Optional<Processor> processor = Optional.ofNullable(processors.get(writer));
+        processor.ifPresent(Processor::finish);
+        processor.ifPresent(finished -> finished.check(hasForced, input -> mayLackOutputs || saved.contains(input.value())));
+        Optional.ofNullable(queues.get(writer)).ifPresent(InputQueue::finish);
+        long nowMillis = cluster.wallMillis();
+        standby.await("the copy", Region.description(), link -> {
+            check(standby, link);
+            if (!isGroupCopied && link.getTroublesList().toString().contains("delete the group here")) {
+                standby.<Boolean>command(
+                        "delete the group",
+                        Region.of(GroupApi.class, (groups, answer) -> groups.delete(Processor.GROUP, 0, answer)),
+                        any -> {});
+            }
+            return Region.covers(link, topics()) && link.getCopiedUntilMs() > nowMillis;
+        });
+        for (TopicPartition partition : partitions) {
+            ReadLog written = writer.await("a read", ReadLog.of(partition));
+            requireRecords(partition, List.of(written), Long.MAX_VALUE, Invariant.PROMOTION_LOSES_NOTHING);
+            requireEqual(partition, written, standby.await("a read", ReadLog.of(partition)));
+        }
+        if (processor.isPresent()) {
+            long written = writer.await("an offset", Processor.position(Optional.empty()));
+            long copied = standby.await("an offset", Processor.position(Optional.empty()));
+            Violation.require(
+                    written == copied, Invariant.COPIED_UNTIL_IS_TRUE, "the group is at %d, and its copy at %d", written, copied);
+        }
+    }
+
+    /** Only a record that a forced promotion has lost, and that was kept, is on one side. */
+    private void requireEqual(TopicPartition partition, ReadLog written, ReadLog copied) {
+        List<Map<String, String>> sides = new ArrayList<>();
+        for (ReadLog log : List.of(written, copied)) {
+            Map<String, String> side = new TreeMap<>();
+            log.rows().forEach((offset, row) -> {
+                if (partition.equals(TABLE) || !saved.contains(row.value())) {
+                    side.put(partition.equals(TABLE) ? row.key() : offset.toString(), row.name() + " at " + offset);
+                }
+            });
+            sides.add(side);
+        }
+        Violation.require(
+                sides.get(0).equals(sides.get(1)),
+                Invariant.COPY_EQUALS_SOURCE,
+                "%s has %s, and its copy %s",
+                partition,
+                sides.get(0).values(),
+                sides.get(1).values());
+    }
+}
