@@ -50,6 +50,7 @@ final class Move {
     private final CopyChecker checker;
     private final Processor processor;
     private final Optional<InputQueue> queue;
+    private final Disasters disasters;
     private final Plan plan;
     private final long bytesPerSecond;
     private final List<Attempt> attempts = new ArrayList<>();
@@ -65,6 +66,9 @@ final class Move {
     /** Whether a promotion was forced before the link had promised anything for the application. */
     private boolean mayLackOutputs;
 
+    /** When the cluster went back to an earlier state; 0 if it has not. */
+    private long breakMillis;
+
     private int values;
 
     Move(Region region) {
@@ -74,6 +78,7 @@ final class Move {
         checker = new CopyChecker(region, kafka);
         processor = new Processor(region);
         queue = kafka.hasApplication() && cluster.oneIn(4) ? Optional.of(new InputQueue(region)) : Optional.empty();
+        disasters = new Disasters(region);
         plan = cluster.any(List.of(Plan.values()));
         bytesPerSecond = cluster.oneIn(8) ? 30_000 : 0;
         cluster.nodes.forEach(node -> node.call(kafka.source::seenFrom));
@@ -87,11 +92,15 @@ final class Move {
             region.await("the link", creation(), CreateLinkResponse::getCreated);
             work(cluster.prng.nextInt(2_000));
         }
+        int disasterAt = 1 + cluster.prng.nextInt(2);
         for (int left = 2 + cluster.prng.nextInt(2); left > 0; left--) {
             if (left == 1 && plan != Plan.WAIT) {
                 beginPromoting();
             }
             work(cluster.prng.nextInt(isPromoting ? 1_500 : 600));
+            if (left == disasterAt) {
+                meetDisaster();
+            }
             beginFaults();
             work(cluster.prng.nextInt(1_500));
             if (!cluster.oneIn(4)) {
@@ -105,6 +114,15 @@ final class Move {
         kafka.settle();
         finish();
         return calmMillis;
+    }
+
+    private void meetDisaster() {
+        if (disasters.mayStrike(this::work)) {
+            breakMillis = cluster.wallMillis();
+            checker.onBreak();
+            acknowledged.clear();
+        }
+        region.faults.end();
     }
 
     private void beginFaults() {
@@ -137,6 +155,10 @@ final class Move {
             }
             if (cluster.oneIn(isPromoting ? 6 : 30)) {
                 runAnyCommand();
+            }
+            if (cluster.oneIn(10)) {
+                disasters.readmit();
+                disasters.mayTier(cluster.any(List.copyOf(kafka.source.topics.keySet())));
             }
             cluster.pass(Region.STEP_MILLIS);
         }
@@ -275,7 +297,11 @@ final class Move {
 
     private void finish() {
         long calmMillis = cluster.wallMillis();
+        region.await(() -> "the lost nodes", disasters::readmit);
         region.await(() -> "the link to catch up: " + region.awaitDescription(), () -> hasCaughtUp(calmMillis));
+        if (disasters.hasArchive()) {
+            checkRestoredTopic(cluster.any(List.copyOf(kafka.logs.values())));
+        }
         boolean[] accepts = {false};
         List<Result<PromoteLinkResponse>> answers = new ArrayList<>();
         region.await(() -> "the promotion: " + answers.get(answers.size() - 1), () -> {
@@ -284,6 +310,7 @@ final class Move {
             answers.add(result);
             if (result instanceof Result.Ok<PromoteLinkResponse> state) {
                 region.note("> promote: " + state.value().getObstaclesList());
+                cureGroup(state.value().getObstaclesList());
                 accepts[0] |= state.value().getObstaclesList().toString().contains("--accept-differences");
                 return state.value().getDone();
             }
@@ -302,7 +329,10 @@ final class Move {
         }
         if (Processor.TOPICS.stream().allMatch(topic -> table.topic(topic).isPresent())) {
             processor.finish();
-            processor.check(hasForced, input -> mayLackOutputs);
+            boolean mayBeTorn = Processor.TOPICS.stream()
+                    .flatMap(topic -> table.topic(topic).stream())
+                    .anyMatch(this::mayBeFromBeforeBreak);
+            processor.check(hasForced || mayBeTorn, input -> mayLackOutputs || mayBeTorn);
             queue.ifPresent(InputQueue::finish);
         }
     }
@@ -317,11 +347,38 @@ final class Move {
         LinkDescription link = found.get();
         checker.check(link);
         checker.checkGroup();
+        cureGroup(link.getTroublesList());
         return link.getTopicsList().stream().allMatch(topic -> switch (topic.getState()) {
             case STATE_FOLLOWING -> link.getCopiedUntilMs() > calmMillis;
             case STATE_HALTED, STATE_PROMOTED -> true;
             default -> false;
         });
+    }
+
+    /** A recovery may lose a promotion, and keep the group that the application has used since. */
+    private void cureGroup(List<String> troubles) {
+        if (firstPromotionMillis < breakMillis && troubles.toString().contains("delete the group here")) {
+            region.command("delete the group", Processor.deletion(), any -> {});
+        }
+    }
+
+    /** A restored topic has the records and the holes of the copy, and no link. */
+    private void checkRestoredTopic(SourceLog source) {
+        TopicPartition name = source.partition;
+        if (region.call(cluster.up(), ReadLog.of(name)) instanceof Result.Ok<ReadLog> before) {
+            TopicPartition restored = new TopicPartition(disasters.restoreTopic(name.topic()), name.partition());
+            region.await("an append to " + restored, appending(restored, newRow()));
+            ReadLog log = region.await("a read of " + restored, ReadLog.of(restored));
+            checker.compare(source, log);
+            Violation.require(
+                    source.isCompacted
+                            || log.rows().entrySet().containsAll(before.value().rows().tailMap(source.highestStart()).entrySet()),
+                    Invariant.COPY_EQUALS_SOURCE,
+                    "%s has %s, but the copy had %s",
+                    restored,
+                    log.rows(),
+                    before.value().rows());
+        }
     }
 
     private void checkAbsent(String topic) {
@@ -332,13 +389,18 @@ final class Move {
                 topic);
     }
 
+    /** A break may have taken the end of the copy after its promotion, or the promotion from the registry alone. */
+    private boolean mayBeFromBeforeBreak(StoredLinkedTopic topic) {
+        return topic.getCompleteMs() < breakMillis || (topic.getMayDiffer() && firstPromotionMillis < breakMillis);
+    }
+
     private void checkPromoted(StoredLinkedTopic topic) {
         // The deciding request has begun after each attempt that had failed by then.
         long decidedMillis = attempts.stream()
                 .filter(attempt -> attempt.answeredMillis() < topic.getCompleteMs())
                 .mapToLong(Attempt::sentMillis)
                 .reduce(firstPromotionMillis, Math::max);
-        boolean isExact = !topic.getForced() && !topic.getMayDiffer();
+        boolean isExact = !topic.getForced() && !topic.getMayDiffer() && !mayBeFromBeforeBreak(topic);
         for (SourceLog source : kafka.logsOf(topic.getTopic())) {
             int number = source.partition.partition();
             if (number >= topic.getEndOffsetsCount()) {
@@ -351,7 +413,8 @@ final class Move {
             }
             ReadLog copy = readFromAnyReplica(source.partition);
             Set<SourceLog.Written> held = checker.compare(source, copy);
-            checkOwnRecords(topic, source, copy, topic.getForced() ? Long.MAX_VALUE : decidedMillis);
+            boolean mayBeReleasedEarlier = topic.getMayDiffer() && firstPromotionMillis < breakMillis;
+            checkOwnRecords(topic, source, copy, mayBeReleasedEarlier ? firstPromotionMillis : topic.getForced() ? Long.MAX_VALUE : decidedMillis);
             held.forEach(record -> Violation.require(
                     record.entry.offset < topic.getRecordsEnds(number),
                     Invariant.ONE_WRITER,

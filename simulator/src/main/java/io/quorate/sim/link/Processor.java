@@ -70,6 +70,10 @@ final class Processor {
                                 : new Result.Refused<>(Refusal.of(Reason.TRANSACTION_PENDING, "an offset is staged"))))));
     }
 
+    static Region.Request<Boolean> deletion() {
+        return Region.of(GroupApi.class, (groups, answer) -> groups.delete(GROUP, 0, answer));
+    }
+
     /** Begins a transaction, unless one is under way. As the guide demands, it loads its state only where it may write. */
     void step() {
         if (!isBusy) {

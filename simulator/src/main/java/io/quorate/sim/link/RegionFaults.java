@@ -32,10 +32,19 @@ final class RegionFaults {
     }
 
     void beginAny() {
+        begin(anyGroup());
+    }
+
+    /** Keeps the news of one group from a node. */
+    void beginDeafness(UncheckedNode node) {
+        deafen(node, anyGroup());
+    }
+
+    private long anyGroup() {
         List<Long> groups = new ArrayList<>();
         cluster.registry()
                 .ifPresent(registry -> registry.allPartitions().forEach(each -> groups.add(each.groupId())));
-        begin(groups.isEmpty() || cluster.oneIn(3) ? GroupName.METADATA.groupId() : cluster.any(groups));
+        return groups.isEmpty() || cluster.oneIn(3) ? GroupName.METADATA.groupId() : cluster.any(groups);
     }
 
     /** Hits the node that works on the operator's command, now or soon. */
@@ -87,9 +96,15 @@ final class RegionFaults {
         }
     }
 
-    void deafen(UncheckedNode node, long groupId) {
+    private void deafen(UncheckedNode node, long groupId) {
         cluster.note(node.id(), "! gets no news of g" + groupId);
         cluster.network.echo(node.id(), groupId, 500 + cluster.prng.nextInt(1_000));
+    }
+
+    /** Leaves room on the disks, for the commands that work on them. */
+    void killAll() {
+        cluster.nodes.forEach(faults::kill);
+        cluster.nodes.forEach(faults::free);
     }
 
     void end() {

@@ -6,7 +6,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
-import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.links.source.QuorateSource;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.sim.coverage.RareState;
@@ -451,10 +450,7 @@ final class Switch {
         standby.await("the copy", Region.description(), link -> {
             check(standby, link);
             if (!isGroupCopied && link.getTroublesList().toString().contains("delete the group here")) {
-                standby.<Boolean>command(
-                        "delete the group",
-                        Region.of(GroupApi.class, (groups, answer) -> groups.delete(Processor.GROUP, 0, answer)),
-                        any -> {});
+                standby.command("delete the group", Processor.deletion(), any -> {});
             }
             return Region.covers(link, topics()) && link.getCopiedUntilMs() > nowMillis;
         });

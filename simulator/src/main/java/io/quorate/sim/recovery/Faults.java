@@ -92,7 +92,7 @@ public final class Faults {
         node.disk().leaveFree(cluster.oneIn(3) ? 0 : LITTLE_BYTES);
     }
 
-    void free(UncheckedNode node) {
+    public void free(UncheckedNode node) {
         full.remove(node.id());
         node.disk().limitCapacity(Long.MAX_VALUE);
     }
@@ -124,7 +124,7 @@ public final class Faults {
     }
 
     /** Gives a machine an empty disk, and leaves it off. */
-    public void wipe(UncheckedNode node) {
+    void wipe(UncheckedNode node) {
         kill(node);
         free(node);
         cluster.note(node.id(), "! gets an empty disk");

@@ -6,7 +6,6 @@ import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
 import io.quorate.node.replication.base.Shelf;
 import io.quorate.node.replication.bucket.Bucket;
-import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.machine.MachineDisk;
 import io.quorate.sim.machine.SimulatedBucket;
@@ -30,7 +29,7 @@ final class TrialRestore {
         this.cluster = cluster;
         this.original = original;
         copy = new SimulatedBucket(
-                cluster.time, cluster.prng.split(), new Sightings(), new Timeline(false), new Unwatched());
+                cluster.time, cluster.prng.split(), new Sightings(), new Timeline(false), SimulatedBucket.Watcher.NONE);
         copy.keepAll();
         copyObjects();
         node = cluster.machineApart();
@@ -77,24 +76,5 @@ final class TrialRestore {
 
     void end() {
         node.crash();
-    }
-
-    private static final class Unwatched implements SimulatedBucket.Watcher {
-        @Override
-        public ReplicaObserver newObserver() {
-            return ReplicaObserver.NONE;
-        }
-
-        @Override
-        public void onAsked(int node, String key, boolean isWrite) {}
-
-        @Override
-        public void onPut(int node, String key, boolean isAnswered) {}
-
-        @Override
-        public void onDeleted(String key) {}
-
-        @Override
-        public void onMended(String key) {}
     }
 }

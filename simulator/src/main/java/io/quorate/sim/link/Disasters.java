@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.link;
+
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.archive.api.RestoreApi;
+import io.quorate.node.archive.api.TopicRestore;
+import io.quorate.node.archive.restore.ClusterRestore;
+import io.quorate.node.archive.restore.RestorePoint;
+import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.cluster.recovery.RecoveryRefusedException;
+import io.quorate.node.cluster.recovery.Reports;
+import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.coverage.Sightings;
+import io.quorate.sim.machine.MachineDisk;
+import io.quorate.sim.machine.SimulatedBucket;
+import io.quorate.sim.machine.UncheckedNode;
+import io.quorate.sim.recovery.UncheckedCluster;
+import io.quorate.sim.time.Timeline;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.IntConsumer;
+
+/** Takes the disks of a copy away, and brings the cluster back: by a recovery from one node, or from its archive. */
+final class Disasters {
+    private static final int OFF_MILLIS = 5_000;
+    private static final String RESTORED = "-restored";
+
+    private final Region region;
+    private final UncheckedCluster cluster;
+    private final Optional<SimulatedBucket> bucket;
+    private final boolean recovers;
+
+    /** The nodes that have an empty disk since a recovery. */
+    private final List<UncheckedNode> emptied = new ArrayList<>();
+
+    /** Call it before the nodes start. */
+    Disasters(Region region) {
+        this.region = region;
+        cluster = region.cluster;
+        int kind = cluster.prng.nextInt(10);
+        recovers = kind < 2 && cluster.nodes.size() > 1;
+        bucket = kind == 2
+                ? Optional.of(new SimulatedBucket(
+                        cluster.time,
+                        cluster.prng.split(),
+                        new Sightings(),
+                        new Timeline(false),
+                        SimulatedBucket.Watcher.NONE))
+                : Optional.empty();
+        bucket.ifPresent(shared -> {
+            shared.keepAll();
+            cluster.nodes.forEach(node -> node.archiveInto(shared));
+        });
+    }
+
+    /** Tiering is each side's own matter, so a linked topic takes it. */
+    void mayTier(String topic) {
+        if (bucket.isPresent()) {
+            TopicSettings.Change tiering = TopicSettings.DEFAULT
+                    .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
+                    .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
+                    .asChange();
+            region.<ClusterView.TopicView>command(
+                    "tier " + topic,
+                    (node, answer) -> node.alterTopic(topic, 0, tiering, 0, 0, answer),
+                    result -> region.metIf(result instanceof Result.Ok, RareState.COPY_TIERED));
+        }
+    }
+
+    /**
+     * Returns whether the cluster has gone back to an earlier state. The caller then starts the nodes.
+     *
+     * @param work lets clients and the operator work for so many ms
+     */
+    boolean mayStrike(IntConsumer work) {
+        if (recovers) {
+            return recover(work);
+        }
+        if (bucket.isPresent() && cluster.oneIn(2)) {
+            restore(bucket.get().direct(), work);
+            return true;
+        }
+        return false;
+    }
+
+    private boolean recover(IntConsumer work) {
+        UncheckedNode survivor = cluster.any(cluster.nodes);
+        // Its registry and its partitions may then be of different times.
+        if (!cluster.oneIn(4)) {
+            region.faults.beginDeafness(survivor);
+        }
+        work.accept(cluster.prng.nextInt(900));
+        switchOff();
+        List<UncheckedNode> gone = cluster.nodes.stream().filter(node -> node != survivor).toList();
+        Plan plan;
+        try {
+            plan = Recovery.plan(
+                    new Reports()
+                            .add(Recovery.inspect(survivor.disk(), MachineDisk.DATA_DIRECTORY)
+                                    .map(Recovery.Report::line)
+                                    .orElse("")),
+                    new TreeSet<>(gone.stream().map(UncheckedNode::id).toList()),
+                    partition -> Optional.of(Recovery.Keep.INTACT),
+                    cluster.prng.nextLong(),
+                    cluster.wallMillis());
+        } catch (RecoveryRefusedException refused) {
+            region.note("  the recovery is refused: " + refused.getMessage());
+            return false;
+        }
+        region.note("> recover from n" + survivor.id() + ": " + plan.describe());
+        Recovery.apply(survivor.disk(), MachineDisk.DATA_DIRECTORY, Optional.of(plan), cluster.wallMillis());
+        gone.forEach(UncheckedNode::wipe);
+        emptied.addAll(gone);
+        cluster.sightings.met(RareState.COPY_RECOVERED);
+        return true;
+    }
+
+    /** Asks for the emptied nodes to be admitted again. Returns whether all are. */
+    boolean readmit() {
+        emptied.removeIf(node -> node.sources().isPresent());
+        for (UncheckedNode lost : emptied) {
+            region.<ClusterChange.Accepted>ask(
+                    (node, answer) -> node.changeCluster(new ClusterChange.ReadmitNode(lost.id()), answer), any -> {});
+        }
+        return emptied.isEmpty();
+    }
+
+    private void restore(Bucket archive, IntConsumer work) {
+        region.faults.end();
+        region.awaitDescription();
+        awaitReceipt(cluster.wallMillis());
+        work.accept(cluster.prng.nextInt(900));
+        switchOff();
+        region.note("> restore the cluster");
+        cluster.nodes.forEach(UncheckedNode::wipe);
+        List<Integer> ids = cluster.nodes.stream().map(UncheckedNode::id).toList();
+        ClusterRestore.plan(
+                        cluster.nodes.get(0).disk(),
+                        MachineDisk.DATA_DIRECTORY,
+                        archive,
+                        new RestoreRequest(Optional.empty(), Optional.empty(), ids, Optional.empty(), false),
+                        RestorePoint.Workers.ONE,
+                        cluster.wallMillis())
+                .run(cluster.prng.nextLong(), cluster.wallMillis(), bytes -> {});
+        cluster.sightings.met(RareState.COPY_RESTORED);
+    }
+
+    private void switchOff() {
+        region.faults.killAll();
+        cluster.stayOff(OFF_MILLIS);
+    }
+
+    private void awaitReceipt(long afterMillis) {
+        region.await(() -> "a receipt", () -> cluster.registry()
+                .filter(registry -> registry.archive().getUntilMs() > afterMillis)
+                .isPresent());
+    }
+
+    boolean hasArchive() {
+        return bucket.isPresent();
+    }
+
+    /** Restores a topic as it is now, under another name. Returns that name. */
+    String restoreTopic(String topic) {
+        long nowMillis = cluster.wallMillis();
+        awaitReceipt(nowMillis);
+        TopicRestore.Request request =
+                new TopicRestore.Request(topic, topic + RESTORED, nowMillis, TopicSettings.Change.NONE, false);
+        region.note("> " + request);
+        region.<TopicRestore>await(
+                "the restore of " + topic,
+                Region.of(RestoreApi.class, (restores, answer) -> restores.restoreTopic(request, answer)),
+                restore -> restore.stage() == TopicRestore.Stage.DONE);
+        cluster.sightings.met(RareState.COPIED_TOPIC_RESTORED);
+        return topic + RESTORED;
+    }
+}
