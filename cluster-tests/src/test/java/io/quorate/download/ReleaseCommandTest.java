@@ -131,7 +131,8 @@ class ReleaseCommandTest {
                         ".* -Dcluster.seed=\\d+.*",
                         ">> 19 >>",
                         ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.seeds=10000 -Dsoak.first=\\d+ test",
-                        ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.queues=true -Dsoak.seeds=10000 -Dsoak.first=\\d+ test"),
+                        ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.queues=true -Dsoak.seeds=10000 -Dsoak.first=\\d+ test",
+                        ".* -pl simulator .*-Dtest=SoakTest#soaks -Dsoak.links=true -Dsoak.seeds=10000 -Dsoak.first=\\d+ test"),
                 checks);
 
         inClone("rm -r out").succeeded();
@@ -147,8 +148,8 @@ class ReleaseCommandTest {
             [[ $* != *-Dmutants=* ]]                   | failed: mutants
             [[ $* != *-Dguides.launcher=* ]]           | failed: guides
             [[ $* != *-Dcluster.seed=* ]]              | failed: seeds
-            [[ $* != *-Dsoak.seeds=* ]]                | failed: soak queues
-            rm -rf simulator/target/surefire-reports/* | failed: mutants soak queues
+            [[ $* != *-Dsoak.seeds=* ]]                | failed: soak queues links
+            rm -rf simulator/target/surefire-reports/* | failed: mutants soak queues links
             echo >>pom.xml                             | the sources have changed
             git -c user.name=t -c user.email=t@example.com commit -qm more --allow-empty | the sources have changed
             """)

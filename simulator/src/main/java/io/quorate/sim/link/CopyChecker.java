@@ -170,7 +170,7 @@ final class CopyChecker {
     void requireCopied(SourceLog source, Set<SourceLog.Written> held, long untilMillis, Invariant invariant) {
         for (SourceLog.Written record : source.written) {
             Violation.require(
-                    record.entry.millis >= untilMillis || held.contains(record) || !source.mustBeCopied(record),
+                    record.entry.millis >= untilMillis || source.isAfterRebuild(record) || held.contains(record) || !source.mustBeCopied(record),
                     invariant,
                     "%s lacks %s, which is from before %d ms",
                     source.partition,
@@ -196,6 +196,10 @@ final class CopyChecker {
                         "the group is at offset %d, but the source had %d at the time that the link has named",
                         position.value(),
                         least);
+                if (!isInputCopied()) {
+                    // This cluster's application may have moved the group.
+                    return;
+                }
                 requireEnd(Processor.INPUT, position.value());
                 requireEnd(
                         Processor.OUTPUT,
@@ -204,6 +208,14 @@ final class CopyChecker {
                                 .orElse(0L));
             }
         });
+    }
+
+    private boolean isInputCopied() {
+        return region.cluster
+                .registry()
+                .flatMap(registry -> registry.links().topic(Processor.INPUT.topic()))
+                .filter(LinkTable::isCopied)
+                .isPresent();
     }
 
     private void requireEnd(TopicPartition partition, long least) {

@@ -171,6 +171,8 @@ final class Disasters {
 
     /** Restores a topic as it is now, under another name. Returns that name. */
     String restoreTopic(String topic) {
+        // A restored cluster's archive begins with its first receipt. The time tells a topic from a deleted one of its name.
+        awaitReceipt(cluster.wallMillis());
         long nowMillis = cluster.wallMillis();
         awaitReceipt(nowMillis);
         TopicRestore.Request request =

@@ -463,7 +463,7 @@ final class Move {
     /** The link has said that the copy equals its source as that was at this time or later. */
     private void checkExact(SourceLog source, Set<SourceLog.Written> held, long decidedMillis) {
         checker.requireCopied(source, held, decidedMillis, Invariant.PROMOTION_LOSES_NOTHING);
-        if (source.changedMillis() >= decidedMillis) {
+        if (source.changedMillis() >= decidedMillis || source.isRebuilt()) {
             return;
         }
         held.forEach(record -> Violation.require(

@@ -107,6 +107,14 @@ final class SourceLog {
         return changedMillis;
     }
 
+    /**
+     * Only a lost connection tells a leader of the copy that its source is rebuilt. That takes longer than a fetch may hang, but not in
+     * this model. So the link may name a time for the old history, until it halts.
+     */
+    boolean isAfterRebuild(Written record) {
+        return isRebuilt && record.history > 0;
+    }
+
     boolean isRebuilt() {
         return isRebuilt;
     }

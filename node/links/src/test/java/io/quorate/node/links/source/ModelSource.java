@@ -210,6 +210,9 @@ public final class ModelSource {
     /** A fetch is full at this size, even if it asks for more. */
     public int fetchBytes = Integer.MAX_VALUE;
 
+    /** Gets each answer to a fetch, which it may hold back. */
+    public Consumer<Runnable> deliverFetch = Runnable::run;
+
     /** Runs between the reading of the groups and the next call. */
     public Runnable afterGroups = () -> {};
 
@@ -376,7 +379,7 @@ public final class ModelSource {
                         long[] leftBytes = {Math.min(maxBytes, fetchBytes)};
                         return atLeaders(offsets.keySet(), (target, log) -> fetch(log, offsets.get(target), leftBytes));
                     },
-                    answer);
+                    holdingBack(deliverFetch, answer));
         }
 
         private Result<Fetched> fetch(Log log, long offset, long[] leftBytes) {
