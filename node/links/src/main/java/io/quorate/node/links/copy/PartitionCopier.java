@@ -147,6 +147,7 @@ final class PartitionCopier {
                         known.state().recordsEnd(),
                         false,
                         isChecked && trouble.isEmpty(),
+                        target == null ? LinkState.NO_EPOCH : target.leader().epoch(),
                         known.state().missedOffsets(),
                         isHalted,
                         trouble));

@@ -18,6 +18,7 @@ public record PartitionReport(
         long recordsEnd,
         boolean isReleased,
         boolean isChecked,
+        int checkedEpoch,
         long missedOffsets,
         boolean isHalted,
         String trouble) {
@@ -38,6 +39,7 @@ public record PartitionReport(
                     .setNextOffset(each.nextOffset)
                     .setReleased(each.isReleased)
                     .setChecked(each.isChecked)
+                    .setCheckedEpoch(each.checkedEpoch)
                     .setMissedOffsets(each.missedOffsets)
                     .setHalted(each.isHalted)
                     .setTrouble(each.trouble.isEmpty() ? 0 : Math.max(0, texts.indexOf(each.trouble)) + 1);
@@ -55,6 +57,7 @@ public record PartitionReport(
                         each.getRecordsEnd(),
                         each.getReleased(),
                         each.getChecked(),
+                        each.getCheckedEpoch(),
                         each.getMissedOffsets(),
                         each.getHalted(),
                         each.getTrouble() == 0 ? "" : report.getTroubles(each.getTrouble() - 1)))

@@ -6,6 +6,7 @@ import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.hosting.Partitions;
 import io.quorate.node.replication.link.LinkProgress;
+import io.quorate.node.replication.link.LinkState;
 import io.quorate.node.replication.link.LinkStep;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -76,6 +77,7 @@ public final class Releases {
                         progress.state().recordsEnd(),
                         true,
                         false,
+                        LinkState.NO_EPOCH,
                         0,
                         false,
                         ""))));
