@@ -38,7 +38,15 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
             return report.filter(PartitionReport::isHalted).isPresent();
         }
 
-        /** Whether it has all before this offset of the source's present history. */
+        /**
+         * Whether it has all before this offset of the source in that state. The leader here may still wait for a fetch from a leader
+         * that the source has lost, and so know nothing of an election that has lost records.
+         */
+        boolean hasReached(SourceState source, long offset) {
+            return hasReached(offset) && report.orElseThrow().checkedEpoch() >= source.epochOf(partition);
+        }
+
+        /** Whether it has all before this offset of the history that its leader has last checked. */
         boolean hasReached(long offset) {
             return report.filter(found -> found.isChecked() && found.nextOffset() >= offset)
                     .isPresent();
@@ -112,7 +120,7 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
                         .filter(found -> found.partitions().size() == own.size())
                         .isPresent()
                 && own.stream().allMatch(copy -> source.knownEnds(copy.partition())
-                        .filter(ends -> copy.hasReached(end.applyAsLong(ends)))
+                        .filter(ends -> copy.hasReached(source, end.applyAsLong(ends)))
                         .isPresent());
     }
 }

@@ -203,7 +203,7 @@ final class Promotion {
         for (Copies.Copy copy : own) {
             Optional<Ends> ends = second.knownEnds(copy.partition()).filter(any -> !isGone);
             whyNotStill(copy, isGone, first, second)
-                    .or(() -> whyNotEqual(copy, ends))
+                    .or(() -> whyNotEqual(copy, second, ends))
                     .ifPresent(why -> obstacles.add(copy.partition(), why));
             // A position that an application has stored must never meet another record here.
             promoted.addEndOffsets(
@@ -240,11 +240,11 @@ final class Promotion {
                 : ((Result.Ok<Optional<String>>) why).value();
     }
 
-    private Optional<String> whyNotEqual(Copies.Copy copy, Optional<Ends> ends) {
+    private Optional<String> whyNotEqual(Copies.Copy copy, SourceState source, Optional<Ends> ends) {
         if (copy.isHalted()) {
             return copy.trouble().filter(any -> !request.getAcceptDifferences());
         }
-        if (ends.filter(known -> copy.hasReached(known.highWatermark()) && copy.nextOffset() == known.highWatermark())
+        if (ends.filter(known -> copy.hasReached(source, known.highWatermark()) && copy.nextOffset() == known.highWatermark())
                 .isEmpty()) {
             return copy.trouble().or(() -> Optional.of("the copy has not reached the end of the source yet"));
         }

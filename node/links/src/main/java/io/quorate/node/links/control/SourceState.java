@@ -13,6 +13,7 @@ import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.Group;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Topic;
+import io.quorate.node.replication.link.LinkState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +81,14 @@ record SourceState(
     /** Empty if the source has deleted it, or has another of its name. */
     Optional<Topic> topic(StoredLinkedTopic linked) {
         return Optional.ofNullable(cluster.topics().get(linked.getTopic())).filter(found -> isSameTopic(linked, found));
+    }
+
+    /** The leader epoch in which the ends were read; negative if it is not known. */
+    int epochOf(Partition partition) {
+        return Optional.ofNullable(cluster.topics().get(partition.topic()))
+                .filter(topic -> partition.number() < topic.partitions().size())
+                .map(topic -> topic.partitions().get(partition.number()).epoch())
+                .orElse(LinkState.NO_EPOCH);
     }
 
     Result<Ends> endsOf(Partition partition) {

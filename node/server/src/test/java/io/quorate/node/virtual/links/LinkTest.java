@@ -385,6 +385,27 @@ class LinkTest {
     }
 
     @Test
+    @DisplayName("names no later time and is not promoted while a fetch hangs at a leader that its source has lost with records")
+    void hangingFetch() {
+        orders.append("a", "b");
+        linked.follow();
+        List<Runnable> hanging = new ArrayList<>();
+        source.deliverFetch = hanging::add;
+        cluster.await("a fetch that hangs", () -> !hanging.isEmpty());
+
+        orders.electUncleanly(1);
+        orders.append("x");
+        long electedMillis = cluster.currentTimeMillis();
+        cluster.run(3_000);
+
+        assertTrue(linked.describe().getCopiedUntilMs() <= electedMillis);
+        assertTrue(linked.obstacles().contains("orders/0"));
+        source.deliverFetch = Runnable::run;
+        hanging.forEach(Runnable::run);
+        linked.awaitTrouble("has lost copied records");
+    }
+
+    @Test
     @DisplayName("copies a halted topic anew once that is deleted here, and the other topics go on meanwhile")
     void copiesAnew() {
         orders.append("a", "b");
