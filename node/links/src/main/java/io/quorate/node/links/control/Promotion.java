@@ -212,7 +212,7 @@ final class Promotion {
             Optional<Ends> ends = second.knownEnds(copy.partition()).filter(any -> !isGone);
             whyNotStill(copy, isGone, first, second)
                     .filter(any -> !request.getBeforeFence())
-                    .or(() -> whyNotEqual(copy, ends))
+                    .or(() -> whyNotEqual(copy, second, ends))
                     .ifPresent(why -> obstacles.add(copy.partition(), why));
             // A position that an application has stored must never meet another record here.
             promoted.addEndOffsets(
@@ -253,13 +253,13 @@ final class Promotion {
                 : ((Result.Ok<Optional<String>>) why).value();
     }
 
-    private Optional<String> whyNotEqual(Copies.Copy copy, Optional<Ends> ends) {
+    private Optional<String> whyNotEqual(Copies.Copy copy, SourceState source, Optional<Ends> ends) {
         if (copy.isHalted()) {
             return copy.trouble().filter(any -> !request.getAcceptDifferences());
         }
         if (!request.getBeforeFence()
                 && ends.filter(known ->
-                                copy.hasReached(known.highWatermark()) && copy.nextOffset() == known.highWatermark())
+                                copy.hasReached(source, known.highWatermark()) && copy.nextOffset() == known.highWatermark())
                         .isEmpty()) {
             return copy.trouble().or(() -> Optional.of("the copy has not reached the end of the source yet"));
         }

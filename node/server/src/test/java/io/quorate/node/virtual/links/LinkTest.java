@@ -15,6 +15,8 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.service.LinkApi;
+import io.quorate.node.links.source.ModelSource;
+import io.quorate.node.links.source.ModelSource.Kind;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.replication.link.LinkStep;
@@ -22,7 +24,6 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
-import io.quorate.node.virtual.links.ModelSource.Kind;
 import io.quorate.v1.CreateLinkResponse;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkSelection;
@@ -381,6 +382,27 @@ class LinkTest {
         orders.append("b");
         linked.awaitCopied();
         linked.assertEqual("orders", 0);
+    }
+
+    @Test
+    @DisplayName("names no later time and is not promoted while a fetch hangs at a leader that its source has lost with records")
+    void hangingFetch() {
+        orders.append("a", "b");
+        linked.follow();
+        List<Runnable> hanging = new ArrayList<>();
+        source.deliverFetch = hanging::add;
+        cluster.await("a fetch that hangs", () -> !hanging.isEmpty());
+
+        orders.electUncleanly(1);
+        orders.append("x");
+        long electedMillis = cluster.currentTimeMillis();
+        cluster.run(3_000);
+
+        assertTrue(linked.describe().getCopiedUntilMs() <= electedMillis);
+        assertTrue(linked.obstacles().contains("orders/0"));
+        source.deliverFetch = Runnable::run;
+        hanging.forEach(Runnable::run);
+        linked.awaitTrouble("has lost copied records");
     }
 
     @Test
