@@ -214,10 +214,7 @@ public final class ModelSource {
     public Consumer<Runnable> deliverFetch = Runnable::run;
 
     /** Sees the offsets of each fetch when it is sent. */
-    Consumer<Collection<Long>> onFetch = offsets -> {};
-
-    /** Gets each answer to a fetch, which it may hold back. */
-    Consumer<Runnable> deliverFetch = Runnable::run;
+    public Consumer<Collection<Long>> onFetch = offsets -> {};
 
     /** Runs between the reading of the groups and the next call. */
     public Runnable afterGroups = () -> {};

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static io.quorate.node.virtual.links.TwoRegions.ORDERS;
 import static io.quorate.node.virtual.links.TwoRegions.TABLE;
 import static io.quorate.node.virtual.links.TwoRegions.append;
@@ -275,6 +276,25 @@ class ReversalTest {
                         .getProblemsList()
                         .toString(),
                 "this cluster itself");
+    }
+
+    @Test
+    @DisplayName("leaves each side with other group ids than the other, and with that side's as its partners")
+    void partners() {
+        regions.reverse(west).finish();
+        regions.awaitCopied(east);
+
+        for (TopicPartition each : TwoRegions.PARTITIONS) {
+            ClusterView.PartitionView first = viewOf(east, each);
+            ClusterView.PartitionView second = viewOf(west, each);
+            assertNotEquals(first.groupId(), second.groupId());
+            assertEquals(List.of(second.groupId()), first.partners());
+            assertEquals(List.of(first.groupId()), second.partners());
+        }
+    }
+
+    private static ClusterView.PartitionView viewOf(LinkedCluster side, TopicPartition partition) {
+        return VirtualCluster.valueOf(side.cluster.metadataLeader().api().topic(partition.topic())).partitions().get(partition.partition());
     }
 
     private static String warningsOf(LinkedCluster side) {
