@@ -89,7 +89,8 @@ class SimulationTest {
                 slowestConvergenceMillis,
                 sightings);
         Set<RareState> neverMet = EnumSet.allOf(RareState.class);
-        neverMet.removeIf(state -> seeds < state.surelyMetBy() || state.needsOperator() || state.needsQueues() || state.needsLinks());
+        neverMet.removeIf(state ->
+                seeds < state.surelyMetBy() || state.needsOperator() || state.needsQueues() || state.needsLinks());
         neverMet.removeAll(sightings.counts().keySet());
         Coverage.reach(neverMet, 0, seeds, number -> FirstRuns.of(FIRST_SEED + seeds + number));
     }

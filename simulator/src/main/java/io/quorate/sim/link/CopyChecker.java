@@ -96,8 +96,8 @@ final class CopyChecker {
                 .flatMap(registry -> registry.topic(name.topic()))
                 .filter(topic -> name.partition() < topic.partitions().size() && reading.add(name))
                 .map(topic -> topic.partitions().get(name.partition()).groupId())
-                .ifPresent(groupId -> region.ask(
-                        ReadLog.of(new TopicPartition(name.topic(), name.partition(), groupId)), result -> {
+                .ifPresent(groupId ->
+                        region.ask(ReadLog.of(new TopicPartition(name.topic(), name.partition(), groupId)), result -> {
                             reading.remove(name);
                             if (result instanceof Result.Ok<ReadLog> copy && breaks == breaksBefore) {
                                 Set<SourceLog.Written> held = compare(source, copy.value());
@@ -120,7 +120,8 @@ final class CopyChecker {
             SourceLog.Written record = source.find(row.getKey(), row.getValue())
                     .orElseThrow(() -> Violation.of(
                             Invariant.COPY_EQUALS_SOURCE, "the source of %s has never committed %s", name, row));
-            Violation.require(!hasOwn, Invariant.ONE_WRITER, "%s has copied %s after a record of its own", name, record);
+            Violation.require(
+                    !hasOwn, Invariant.ONE_WRITER, "%s has copied %s after a record of its own", name, record);
             Violation.require(
                     last == null || !last.isLost() || record.history < last.lostIn,
                     Invariant.CHANGED_HISTORY_HALTS,
@@ -132,7 +133,8 @@ final class CopyChecker {
             last = record;
         }
         for (SourceLog.Written record : source.written) {
-            boolean isPassed = last != null && record.entry.offset < last.entry.offset && record.history <= last.history;
+            boolean isPassed =
+                    last != null && record.entry.offset < last.entry.offset && record.history <= last.history;
             Violation.require(
                     !isPassed || held.contains(record) || !source.mustBeCopied(record),
                     Invariant.COPY_EQUALS_SOURCE,
@@ -171,7 +173,10 @@ final class CopyChecker {
     void requireCopied(SourceLog source, Set<SourceLog.Written> held, long untilMillis, Invariant invariant) {
         for (SourceLog.Written record : source.written) {
             Violation.require(
-                    record.entry.millis >= untilMillis || source.isAfterRebuild(record) || held.contains(record) || !source.mustBeCopied(record),
+                    record.entry.millis >= untilMillis
+                            || source.isAfterRebuild(record)
+                            || held.contains(record)
+                            || !source.mustBeCopied(record),
                     invariant,
                     "%s lacks %s, which is from before %d ms",
                     source.partition,

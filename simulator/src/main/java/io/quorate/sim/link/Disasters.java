@@ -98,9 +98,10 @@ final class Disasters {
         if (!cluster.oneIn(4)) {
             region.faults.beginDeafness(survivor);
         }
-        work.accept(cluster.prng.nextInt(900));
+        work.accept(200 + cluster.prng.nextInt(700));
         switchOff();
-        List<UncheckedNode> gone = cluster.nodes.stream().filter(node -> node != survivor).toList();
+        List<UncheckedNode> gone =
+                cluster.nodes.stream().filter(node -> node != survivor).toList();
         Plan plan;
         try {
             plan = Recovery.plan(
@@ -135,7 +136,7 @@ final class Disasters {
     }
 
     private void restore(Bucket archive, IntConsumer work) {
-        region.faults.end();
+        region.faults.endAll();
         region.awaitDescription();
         awaitReceipt(cluster.wallMillis());
         work.accept(cluster.prng.nextInt(900));
@@ -171,7 +172,8 @@ final class Disasters {
 
     /** Restores a topic as it is now, under another name. Returns that name. */
     String restoreTopic(String topic) {
-        // A restored cluster's archive begins with its first receipt. The time tells a topic from a deleted one of its name.
+        // A restored cluster's archive begins with its first receipt. The time tells a topic from a deleted one of its
+        // name.
         awaitReceipt(cluster.wallMillis());
         long nowMillis = cluster.wallMillis();
         awaitReceipt(nowMillis);

@@ -65,7 +65,9 @@ final class InputQueue {
         QueueAdminApi.Edit edit =
                 new QueueAdminApi.Edit(settings, List.of(Processor.INPUT.topic()), List.of(), true, false);
         region.<QueueDefinition>ask(
-                List.of(node), Region.of(QueueAdminApi.class, (admin, answer) -> admin.alter(QUEUE, edit, answer)), any -> {});
+                List.of(node),
+                Region.of(QueueAdminApi.class, (admin, answer) -> admin.alter(QUEUE, edit, answer)),
+                any -> {});
     }
 
     private void onReceived(QueueApi.Received received) {

@@ -40,6 +40,15 @@ final class KafkaSide {
     private final boolean hasMembers;
     private final boolean changesHistory;
 
+    /** Whether the producers leave their transactions open when they stop. */
+    private final boolean leavesOpen;
+
+    /** The longest way of a call without faults. */
+    private final int usualMillis;
+
+    /** The answers to fetches that hang. */
+    private final List<Runnable> hanging = new ArrayList<>();
+
     /** The rest of the application's transaction. */
     private final List<Runnable> markers = new ArrayList<>();
 
@@ -56,8 +65,11 @@ final class KafkaSide {
         source.fetchBytes = cluster.any(List.of(1_500, 4_000, 1 << 20));
         tombstoneMillis = cluster.any(List.of(1_500, 3_000, 86_400_000));
         hasMembers = cluster.oneIn(2);
-        changesHistory = cluster.oneIn(3);
+        leavesOpen = cluster.oneIn(3);
+        usualMillis = cluster.any(List.of(20, 20, 100));
+        source.oneWayMillis = usualMillis;
         int kind = prng.nextInt(6);
+        changesHistory = cluster.oneIn(kind < 3 ? 4 : 2);
         if (kind < 3) {
             Processor.TOPICS.forEach(topic -> create(topic, 1));
         }
@@ -108,7 +120,7 @@ final class KafkaSide {
 
     // ---- clients
 
-    /** Stops the producers and the application, or starts them again. Their open transactions end a little later. */
+    /** Stops the producers and the application, or starts them again. */
     void stopClients(boolean stop) {
         cluster.note(0, "Kafka: the clients " + (stop ? "stop" : "start"));
         isStopped = stop;
@@ -120,7 +132,7 @@ final class KafkaSide {
             if (!isStopped) {
                 produce(log);
             }
-            if (cluster.oneIn(isStopped ? 12 : 4)) {
+            if (!(isStopped && leavesOpen) && cluster.oneIn(4)) {
                 log.log().endTransaction(!cluster.oneIn(3));
             }
             if (cluster.oneIn(10)) {
@@ -138,7 +150,10 @@ final class KafkaSide {
             String name = "v" + values++;
             String key = cluster.oneIn(4) ? name : "key-" + prng.nextInt(KEYS);
             // The age of a tombstone would count from its marker.
-            boolean deletes = log.isCompacted && log.log().stable() == log.log().next && kind == Kind.COMMITTED && cluster.oneIn(5);
+            boolean deletes = log.isCompacted
+                    && log.log().stable() == log.log().next
+                    && kind == Kind.COMMITTED
+                    && cluster.oneIn(5);
             log.add(kind, key, deletes ? "" : Row.padded(name, prng));
         }
     }
@@ -147,17 +162,19 @@ final class KafkaSide {
         if (log.isCompacted) {
             log.log().expireTombstones(cluster.wallMillis() - tombstoneMillis);
         } else {
-            long end = log.partition.equals(Processor.INPUT) ? position : log.log().stable();
+            long end =
+                    log.partition.equals(Processor.INPUT) ? position : log.log().stable();
             log.trim(Math.max(0, end - prng.nextInt(30)));
         }
     }
 
     /** The markers of a transaction reach its output and its group in any order. */
     private void process() {
-        ModelSource.ModelGroup group = source.groups.computeIfAbsent(Processor.GROUP, first -> new ModelSource.ModelGroup());
+        ModelSource.ModelGroup group =
+                source.groups.computeIfAbsent(Processor.GROUP, first -> new ModelSource.ModelGroup());
         group.hasMembers = hasMembers && !isStopped;
         if (!markers.isEmpty()) {
-            if (cluster.oneIn(2)) {
+            if (cluster.oneIn(markers.size() == 1 && !group.hasStaged ? 6 : 1)) {
                 markers.remove(prng.nextInt(markers.size())).run();
             }
             return;
@@ -188,15 +205,21 @@ final class KafkaSide {
                 this.commits.put(cluster.wallMillis(), next);
             }
         });
+        if (!cluster.oneIn(3)) {
+            endTransaction();
+        }
+    }
+
+    private void endTransaction() {
+        markers.forEach(Runnable::run);
+        markers.clear();
     }
 
     /** Stops the clients, and ends their transactions. */
     void settle() {
         stopClients(true);
         isSettled = true;
-        while (hasApplication() && !markers.isEmpty()) {
-            process();
-        }
+        endTransaction();
         source.groups.values().forEach(group -> group.hasMembers = false);
         logs.values().forEach(log -> log.log().endTransaction(true));
     }
@@ -207,11 +230,15 @@ final class KafkaSide {
 
     // ---- faults
 
-    void beginFault() {
+    /** Returns whether the source has lost records. */
+    boolean beginFault() {
         SourceLog log = cluster.any(List.copyOf(logs.values()));
         if (changesHistory && !Processor.TOPICS.contains(log.partition.topic()) && cluster.oneIn(2)) {
+            if (cluster.oneIn(4)) {
+                hangFetches();
+            }
             changeHistory(log);
-            return;
+            return true;
         }
         switch (prng.nextInt(12)) {
             case 0, 1 -> {
@@ -247,20 +274,35 @@ final class KafkaSide {
                 source.oneWayMillis = cluster.any(List.of(150, 400, 1_200));
             }
         }
+        return false;
+    }
+
+    /** Holds back the answers to the fetches of the next moments, as a broker that freezes does. */
+    void hangFetches() {
+        note("fetches hang");
+        source.deliverFetch = hanging::add;
+    }
+
+    /** Answers new fetches again, while the earlier ones still hang. */
+    void answerNewFetches() {
+        source.deliverFetch = Runnable::run;
     }
 
     /** The source goes on at once, so that its end may not betray the loss. */
     private void changeHistory(SourceLog log) {
         String topic = log.partition.topic();
         long offset = Math.max(log.log().start, log.log().next - 1 - prng.nextInt(15));
-        int kind = prng.nextInt(4);
+        List<ModelSource.Entry> records = log.log().committed();
+        int kind = prng.nextInt(5);
         if (kind == 0) {
             note(topic + " is created again");
             logsOf(topic).forEach(SourceLog::onDeleted);
             create(topic, logsOf(topic).size());
-        } else if (kind == 1 && !log.isCompacted) {
-            note(log.partition + " is built anew from offset " + offset);
-            log.rebuild(offset);
+        } else if (kind == 1 && !log.isCompacted && !records.isEmpty()) {
+            // A link compares only records, so the two histories must differ in one.
+            long first = records.get(Math.max(0, records.size() - 1 - prng.nextInt(10))).offset;
+            note(log.partition + " is built anew from offset " + first);
+            log.rebuild(first);
         } else {
             note(log.partition + " loses its records from offset " + offset + " in an election");
             log.onLoss(offset);
@@ -275,7 +317,10 @@ final class KafkaSide {
 
     void endFaults() {
         source.isDown = false;
-        source.oneWayMillis = 20;
+        answerNewFetches();
+        hanging.forEach(Runnable::run);
+        hanging.clear();
+        source.oneWayMillis = usualMillis;
         logs.values().forEach(log -> log.log().hasLeader = true);
     }
 

@@ -2,6 +2,7 @@
 package io.quorate.sim.link;
 
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -92,12 +93,15 @@ final class Move {
             region.await("the link", creation(), CreateLinkResponse::getCreated);
             work(cluster.prng.nextInt(2_000));
         }
-        int disasterAt = 1 + cluster.prng.nextInt(2);
+        int disasterAt = cluster.oneIn(3) ? 2 : 1;
         for (int left = 2 + cluster.prng.nextInt(2); left > 0; left--) {
             if (left == 1 && plan != Plan.WAIT) {
                 beginPromoting();
             }
-            work(cluster.prng.nextInt(isPromoting ? 1_500 : 600));
+            // A disaster that begins at once meets a forced promotion.
+            if (left != disasterAt || plan != Plan.FORCE) {
+                work(cluster.prng.nextInt(!isPromoting ? 600 : plan == Plan.PROMOTE ? 3_000 : 800));
+            }
             if (left == disasterAt) {
                 meetDisaster();
             }
@@ -126,13 +130,31 @@ final class Move {
     }
 
     private void beginFaults() {
+        if (cluster.nodes.size() > 1 && !isPromoting && cluster.oneIn(12)) {
+            delayFetchAcrossElections();
+            return;
+        }
         int where = cluster.prng.nextInt(3);
         if (where > 0) {
             region.faults.beginAny();
         }
-        if (where < 2) {
-            kafka.beginFault();
+        if (where < 2 && kafka.beginFault() && cluster.oneIn(3)) {
+            region.faults.restartAll();
         }
+    }
+
+    /** A leader gets the answer to its fetch only when it leads again, and another has copied meanwhile. */
+    private void delayFetchAcrossElections() {
+        kafka.hangFetches();
+        work(350);
+        kafka.answerNewFetches();
+        region.faults.depose().ifPresent(partition -> {
+            work(1_500);
+            region.<ClusterChange.Accepted>command(
+                    "elect the preferred leader of " + partition,
+                    (node, answer) -> node.changeCluster(new ClusterChange.ElectLeader(partition), answer),
+                    any -> {});
+        });
     }
 
     private void work(int millis) {
@@ -141,7 +163,7 @@ final class Move {
             if (cluster.oneIn(5)) {
                 region.ask(Region.description(), this::onDescribed);
             }
-            if (cluster.oneIn(4)) {
+            if (cluster.oneIn(2)) {
                 checker.checkGroup();
             }
             if (cluster.oneIn(isPromoting ? 2 : 10)) {
@@ -169,7 +191,9 @@ final class Move {
     private void produce(TopicPartition partition) {
         if (!partition.equals(Processor.OUTPUT)) {
             Row row = newRow();
-            region.ask(appending(partition, row), result -> result.ifOkOrElse(offset -> onAcknowledged(partition, offset, row), refusal -> {}));
+            region.ask(
+                    appending(partition, row),
+                    result -> result.ifOkOrElse(offset -> onAcknowledged(partition, offset, row), refusal -> {}));
         }
     }
 
@@ -263,7 +287,10 @@ final class Move {
             if (result instanceof Result.Ok<PromoteLinkResponse> state && !request.getDryRun()) {
                 region.note("  obstacles: " + state.value().getObstaclesList());
                 region.metIf(state.value().getDone(), RareState.PROMOTED_DURING_FAULTS);
-                if (state.value().getObstaclesCount() == 0 && plan == Plan.PROMOTE && !kafka.isSettled() && cluster.oneIn(2)) {
+                if (state.value().getObstaclesCount() == 0
+                        && plan == Plan.PROMOTE
+                        && !kafka.isSettled()
+                        && cluster.oneIn(2)) {
                     kafka.stopClients(false);
                 }
             }
@@ -284,7 +311,9 @@ final class Move {
         return (node, answer) -> {
             long sentMillis = cluster.wallMillis();
             request.run(node, result -> {
-                if (result instanceof Result.Ok<PromoteLinkResponse> state && state.value().getObstaclesCount() > 0 && !isForced) {
+                if (result instanceof Result.Ok<PromoteLinkResponse> state
+                        && state.value().getObstaclesCount() > 0
+                        && !isForced) {
                     cluster.sightings.met(RareState.PROMOTION_WAITED);
                     attempts.add(new Attempt(sentMillis, cluster.wallMillis()));
                 }
@@ -372,7 +401,12 @@ final class Move {
             checker.compare(source, log);
             Violation.require(
                     source.isCompacted
-                            || log.rows().entrySet().containsAll(before.value().rows().tailMap(source.highestStart()).entrySet()),
+                            || log.rows()
+                                    .entrySet()
+                                    .containsAll(before.value()
+                                            .rows()
+                                            .tailMap(source.highestStart())
+                                            .entrySet()),
                     Invariant.COPY_EQUALS_SOURCE,
                     "%s has %s, but the copy had %s",
                     restored,
@@ -383,7 +417,9 @@ final class Move {
 
     private void checkAbsent(String topic) {
         Violation.require(
-                hasForced || deletedHere.contains(topic) || kafka.createdMillis.getOrDefault(topic, 0L) >= firstPromotionMillis,
+                hasForced
+                        || deletedHere.contains(topic)
+                        || kafka.createdMillis.getOrDefault(topic, 0L) >= firstPromotionMillis,
                 Invariant.PROMOTION_LOSES_NOTHING,
                 "the link is promoted without the topic %s",
                 topic);
@@ -414,7 +450,11 @@ final class Move {
             ReadLog copy = readFromAnyReplica(source.partition);
             Set<SourceLog.Written> held = checker.compare(source, copy);
             boolean mayBeReleasedEarlier = topic.getMayDiffer() && firstPromotionMillis < breakMillis;
-            checkOwnRecords(topic, source, copy, mayBeReleasedEarlier ? firstPromotionMillis : topic.getForced() ? Long.MAX_VALUE : decidedMillis);
+            checkOwnRecords(
+                    topic,
+                    source,
+                    copy,
+                    mayBeReleasedEarlier ? firstPromotionMillis : topic.getForced() ? Long.MAX_VALUE : decidedMillis);
             held.forEach(record -> Violation.require(
                     record.entry.offset < topic.getRecordsEnds(number),
                     Invariant.ONE_WRITER,
@@ -425,7 +465,9 @@ final class Move {
                 checkExact(source, held, decidedMillis);
             }
             region.metIf(
-                    topic.getForced() && source.written.stream().anyMatch(each -> !held.contains(each) && source.mustBeCopied(each)),
+                    topic.getForced()
+                            && source.written.stream()
+                                    .anyMatch(each -> !held.contains(each) && source.mustBeCopied(each)),
                     RareState.FORCE_LOST_RECORDS);
         }
     }
@@ -443,21 +485,25 @@ final class Move {
                 .filter(record -> record.entry.millis < untilMillis && (topic.getForced() || !source.hasChanged()))
                 .mapToLong(record -> record.entry.offset)
                 .reduce(-1, Math::max);
-        copy.rows().headMap(given, true).forEach((offset, row) -> Violation.require(
-                !CopyChecker.isOwn(region, row),
-                topic.getForced() ? Invariant.NO_OFFSET_IS_GIVEN_TWICE : Invariant.PROMOTION_LOSES_NOTHING,
-                "%s gives offset %d to %s, but its source has given offsets up to %d",
-                source.partition,
-                offset,
-                row,
-                given));
-        acknowledged.getOrDefault(source.partition, Map.of()).forEach((offset, row) -> Violation.require(
-                row.equals(copy.rows().get(offset)) || deletedHere.contains(topic.getTopic()),
-                Invariant.PROMOTION_LOSES_NOTHING,
-                "%s has lost its own record %s at offset %d",
-                source.partition,
-                row,
-                offset));
+        copy.rows()
+                .headMap(given, true)
+                .forEach((offset, row) -> Violation.require(
+                        !CopyChecker.isOwn(region, row),
+                        topic.getForced() ? Invariant.NO_OFFSET_IS_GIVEN_TWICE : Invariant.PROMOTION_LOSES_NOTHING,
+                        "%s gives offset %d to %s, but its source has given offsets up to %d",
+                        source.partition,
+                        offset,
+                        row,
+                        given));
+        acknowledged
+                .getOrDefault(source.partition, Map.of())
+                .forEach((offset, row) -> Violation.require(
+                        row.equals(copy.rows().get(offset)) || deletedHere.contains(topic.getTopic()),
+                        Invariant.PROMOTION_LOSES_NOTHING,
+                        "%s has lost its own record %s at offset %d",
+                        source.partition,
+                        row,
+                        offset));
     }
 
     /** The link has said that the copy equals its source as that was at this time or later. */
@@ -473,8 +519,8 @@ final class Move {
                 source.partition,
                 record));
         if (source.isCompacted && source.written.stream().allMatch(record -> record.entry.millis < decidedMillis)) {
-            Map<String, String> here =
-                    Row.tableOf(held.stream().map(record -> Row.of(record.entry)).toList());
+            Map<String, String> here = Row.tableOf(
+                    held.stream().map(record -> Row.of(record.entry)).toList());
             Map<String, String> there =
                     Row.tableOf(source.log().committed().stream().map(Row::of).toList());
             Violation.require(

@@ -62,12 +62,14 @@ final class Processor {
                         GROUP,
                         OffsetApi.Sender.NO_MEMBER,
                         topics,
-                        result -> answer.accept(result.flatMap(stable -> topics.isEmpty() || stable.pending().isEmpty()
-                                ? new Result.Ok<>(stable.offsets().stream()
-                                        .mapToLong(OffsetApi.Offset::offset)
-                                        .findFirst()
-                                        .orElse(0))
-                                : new Result.Refused<>(Refusal.of(Reason.TRANSACTION_PENDING, "an offset is staged"))))));
+                        result -> answer.accept(result.flatMap(
+                                stable -> topics.isEmpty() || stable.pending().isEmpty()
+                                        ? new Result.Ok<>(stable.offsets().stream()
+                                                .mapToLong(OffsetApi.Offset::offset)
+                                                .findFirst()
+                                                .orElse(0))
+                                        : new Result.Refused<>(
+                                                Refusal.of(Reason.TRANSACTION_PENDING, "an offset is staged"))))));
     }
 
     static Region.Request<Boolean> deletion() {
@@ -89,15 +91,17 @@ final class Processor {
     }
 
     private void consume(ProducerEpoch producer) {
-        ask(position(Optional.of(Set.of(INPUT.topic()))), position -> ask(ReadLog.of(INPUT), log -> {
-            NavigableMap<Long, Row> inputs = log.rows().tailMap(position, true);
-            hasFinished = inputs.isEmpty();
-            if (hasFinished) {
-                isBusy = false;
-            } else {
-                produce(producer, inputs);
-            }
-        }));
+        ask(
+                position(Optional.of(Set.of(INPUT.topic()))),
+                position -> ask(ReadLog.of(INPUT), log -> {
+                    NavigableMap<Long, Row> inputs = log.rows().tailMap(position, true);
+                    hasFinished = inputs.isEmpty();
+                    if (hasFinished) {
+                        isBusy = false;
+                    } else {
+                        produce(producer, inputs);
+                    }
+                }));
     }
 
     private void produce(ProducerEpoch producer, NavigableMap<Long, Row> inputs) {
@@ -120,7 +124,8 @@ final class Processor {
                                 new TransactionApi.Connection(0, 0),
                                 answer));
         this.<Long>ask(
-                (node, answer) -> Region.append(node.openAppend(OUTPUT, OptionalLong.empty(), TRANSACTION), batch, answer),
+                (node, answer) ->
+                        Region.append(node.openAppend(OUTPUT, OptionalLong.empty(), TRANSACTION), batch, answer),
                 appended -> ask(stage, refusals -> {
                     lastRefusal = refusals.get(0);
                     if (lastRefusal.isPresent() || (mayDie && region.cluster.oneIn(8))) {

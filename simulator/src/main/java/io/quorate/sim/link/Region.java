@@ -38,7 +38,8 @@ import java.util.function.Supplier;
 final class Region {
     static final String LINK = "link";
     static final int STEP_MILLIS = 50;
-    static final LinkSelection ALL = LinkSelection.newBuilder().setAllTopics(true).build();
+    static final LinkSelection ALL =
+            LinkSelection.newBuilder().setAllTopics(true).build();
 
     /** A planned promotion watches the source for a second, between many calls. */
     private static final int TIMEOUT_MILLIS = 4_000;
@@ -123,8 +124,11 @@ final class Region {
 
     private static String summaryOf(LinkDescription link) {
         return link.getTopicsList().stream()
-                        .map(topic -> topic.getName() + " " + topic.getState() + (topic.getForced() ? " by force " : " ")
-+ topic.getPartitionsList().stream().map(each -> each.getNextOffset()).toList())
+                        .map(topic ->
+                                topic.getName() + " " + topic.getState() + (topic.getForced() ? " by force " : " ")
+                                        + topic.getPartitionsList().stream()
+                                                .map(each -> each.getNextOffset())
+                                                .toList())
                         .toList()
                 + " until " + Math.max(0, link.getCopiedUntilMs() - NodeClock.START_MILLIS) + " "
                 + link.getTroublesList();
@@ -206,13 +210,11 @@ final class Region {
     /** Repeats a request until its value is as wanted. */
     <T> T await(String what, Request<T> request, Predicate<T> isWanted) {
         List<Result<T>> last = new ArrayList<>();
-        await(
-                () -> what + ": " + last,
-                () -> {
-                    last.clear();
-                    last.add(call(cluster.up(), request));
-                    return last.get(0) instanceof Result.Ok<T> ok && isWanted.test(ok.value());
-                });
+        await(() -> what + ": " + last, () -> {
+            last.clear();
+            last.add(call(cluster.up(), request));
+            return last.get(0) instanceof Result.Ok<T> ok && isWanted.test(ok.value());
+        });
         return ((Result.Ok<T>) last.get(0)).value();
     }
 
@@ -220,12 +222,12 @@ final class Region {
         long limit = cluster.time.nowMillis() + PATIENCE_MILLIS;
         while (!condition.getAsBoolean()) {
             if (cluster.time.nowMillis() > limit) {
+                note(cluster.describe());
                 throw Violation.of(
                         Invariant.LINKS_FINISH,
-                        "%s waits in vain for %s%n%s",
+                        "%s waits in vain for %s",
                         cluster.clusterId,
-                        what.get().replaceAll("\\s+", " "),
-                        cluster.describe());
+                        what.get().replaceAll("\\s+", " "));
             }
             cluster.pass(2 * STEP_MILLIS);
         }
@@ -233,15 +235,13 @@ final class Region {
 
     /** Empty if this cluster has no link. */
     Optional<LinkDescription> awaitDescription() {
-        return await(
-                "a description",
-                (node, answer) -> description()
-                        .run(
-                                node,
-                                result -> answer.accept(
-                                        result.isRefusedAs(Reason.UNKNOWN_LINK)
-                                                ? new Result.Ok<>(Optional.empty())
-                                                : result.map(Optional::of))));
+        return await("a description", (node, answer) -> description()
+                .run(
+                        node,
+                        result -> answer.accept(
+                                result.isRefusedAs(Reason.UNKNOWN_LINK)
+                                        ? new Result.Ok<>(Optional.empty())
+                                        : result.map(Optional::of))));
     }
 
     VirtualTime.Event after(int millis, Runnable step) {

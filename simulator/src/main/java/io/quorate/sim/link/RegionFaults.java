@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.link;
 
+import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.recovery.Faults;
 import io.quorate.sim.recovery.UncheckedCluster;
+import io.quorate.sim.time.VirtualTime;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The faults of one cluster. Most hit the leader of the registry or of a partition. */
@@ -19,7 +22,7 @@ final class RegionFaults {
     /** The nodes that were asked to stop. One that is not done when the faults end is killed. */
     private final Set<UncheckedNode> stopping = new LinkedHashSet<>();
 
-    private boolean isCalm;
+    private final List<VirtualTime.Event> interruptions = new ArrayList<>();
 
     RegionFaults(UncheckedCluster cluster) {
         this.cluster = cluster;
@@ -28,33 +31,58 @@ final class RegionFaults {
 
     void start() {
         cluster.nodes.forEach(faults::start);
-        cluster.network.delayExchanges(cluster.any(List.of(0, 0, 100)));
+        cluster.network.delayExchanges(cluster.any(List.of(0, 100, 400)));
     }
 
     void beginAny() {
         begin(anyGroup());
     }
 
-    /** Keeps the news of one group from a node. */
+    /** Keeps the news of one group from a node. That is mostly a linked partition. */
     void beginDeafness(UncheckedNode node) {
-        deafen(node, anyGroup());
+        deafen(
+                node,
+                anyLinked()
+                        .filter(any -> !cluster.oneIn(5))
+                        .map(TopicPartition::groupId)
+                        .orElseGet(this::anyGroup));
+    }
+
+    /** Takes the leadership of a linked partition from its node. Returns that partition. */
+    Optional<TopicPartition> depose() {
+        Optional<TopicPartition> partition = anyLinked();
+        partition.ifPresent(linked -> cluster.leaderOf(linked.groupId())
+                .ifPresent(leader -> deafen(cluster.nodeOf(leader.raft().self()), linked.groupId())));
+        return partition;
+    }
+
+    private Optional<TopicPartition> anyLinked() {
+        List<TopicPartition> linked = cluster.registry().stream()
+                .flatMap(registry -> registry.links().topics().stream())
+                .map(topic -> new TopicPartition(topic.getTopic(), 0, topic.getGroupId()))
+                .toList();
+        return linked.isEmpty() ? Optional.empty() : Optional.of(cluster.any(linked));
+    }
+
+    /** The nodes start from their snapshots. */
+    void restartAll() {
+        cluster.nodes.forEach(faults::kill);
+        cluster.nodes.forEach(faults::start);
     }
 
     private long anyGroup() {
         List<Long> groups = new ArrayList<>();
-        cluster.registry()
-                .ifPresent(registry -> registry.allPartitions().forEach(each -> groups.add(each.groupId())));
+        cluster.registry().ifPresent(registry -> registry.allPartitions().forEach(each -> groups.add(each.groupId())));
         return groups.isEmpty() || cluster.oneIn(3) ? GroupName.METADATA.groupId() : cluster.any(groups);
     }
 
     /** Hits the node that works on the operator's command, now or soon. */
     void interrupt(int withinMillis) {
-        cluster.time.schedule(1_000L * cluster.prng.nextInt(1_000 * withinMillis), "link-interrupt", () -> {
-            if (!isCalm) {
-                cluster.sightings.met(RareState.LINK_COMMAND_INTERRUPTED);
-                begin(GroupName.METADATA.groupId());
-            }
-        });
+        interruptions.add(
+                cluster.time.schedule(1_000L * cluster.prng.nextInt(1_000 * withinMillis), "link-interrupt", () -> {
+                    cluster.sightings.met(RareState.LINK_COMMAND_INTERRUPTED);
+                    begin(GroupName.METADATA.groupId());
+                }));
     }
 
     private void begin(long groupId) {
@@ -119,10 +147,15 @@ final class RegionFaults {
         cluster.nodes.forEach(faults::start);
     }
 
-    /** No further fault begins. */
-    void endForGood() {
-        isCalm = true;
+    /** Also drops the interruptions that are yet to come. */
+    void endAll() {
+        interruptions.forEach(VirtualTime.Event::cancel);
+        interruptions.clear();
         end();
+    }
+
+    void endForGood() {
+        endAll();
         cluster.network.makeReliable();
     }
 }

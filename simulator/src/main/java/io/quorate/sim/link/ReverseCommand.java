@@ -62,8 +62,10 @@ final class ReverseCommand {
 
     private void step() {
         ask(here, Region.description(), link -> {
-            ReverseLinkRequest request =
-                    ReverseLinkRequest.newBuilder().setLink(link).addAllKept(kept).build();
+            ReverseLinkRequest request = ReverseLinkRequest.newBuilder()
+                    .setLink(link)
+                    .addAllKept(kept)
+                    .build();
             this.<ReverseLinkResponse>ask(
                     source,
                     Region.of(LinkApi.class, (links, answer) -> links.reverse(request, answer)),
@@ -83,7 +85,10 @@ final class ReverseCommand {
             });
         } else if (state.getFenced() && !link.getPromoted()) {
             PromoteLinkRequest.Builder request = PromoteLinkRequest.newBuilder();
-            request.getFenceBuilder().addAllTopics(link.getTopicsList().stream().map(LinkedTopic::getName).toList());
+            request.getFenceBuilder()
+                    .addAllTopics(link.getTopicsList().stream()
+                            .map(LinkedTopic::getName)
+                            .toList());
             ask(here, Region.promotion(request), promotion -> repeat("promotion " + promotion.getObstaclesList()));
         } else if (state.getUncopiedCount() > 0) {
             save(state.getUncopied(0), 0);
@@ -95,7 +100,10 @@ final class ReverseCommand {
     private void save(UncopiedTopic topic, int partition) {
         if (partition < topic.getPartitionsCount()) {
             ask(source, ReadLog.of(new TopicPartition(topic.getName(), partition)), log -> {
-                log.rows().tailMap(topic.getPartitions(partition).getFromOffset()).values().forEach(onSaved);
+                log.rows()
+                        .tailMap(topic.getPartitions(partition).getFromOffset())
+                        .values()
+                        .forEach(onSaved);
                 save(topic, partition + 1);
             });
         } else if (keep && !kept.contains(topic)) {
@@ -126,7 +134,9 @@ final class ReverseCommand {
         region.ask(
                 request,
                 result -> result.ifOkOrElse(then, refusal -> {
-                    isOver |= refusal.reason() == Reason.UNKNOWN_LINK || refusal.reason() == Reason.CHANGE_REFUSED || refusal.reason() == Reason.LINK_EXISTS;
+                    isOver |= refusal.reason() == Reason.UNKNOWN_LINK
+                            || refusal.reason() == Reason.CHANGE_REFUSED
+                            || refusal.reason() == Reason.LINK_EXISTS;
                     here.metIf(refusal.reason() == Reason.CHANGE_REFUSED, RareState.LINK_COMMAND_REFUSED);
                     repeat(refusal.message());
                 }));

@@ -64,7 +64,8 @@ final class SourceLog {
         log.add(kind, key, value);
         Written record = new Written(log.entries.get(log.entries.size() - 1), history);
         written.add(record);
-        byOffset.computeIfAbsent(record.entry.offset, first -> new ArrayList<>()).add(record);
+        byOffset.computeIfAbsent(record.entry.offset, first -> new ArrayList<>())
+                .add(record);
         return record.entry.offset;
     }
 
@@ -125,7 +126,8 @@ final class SourceLog {
 
     Optional<Written> find(long offset, Row row) {
         return byOffset.getOrDefault(offset, List.of()).stream()
-                .filter(record -> record.entry.kind == Kind.COMMITTED && Row.of(record.entry).equals(row))
+                .filter(record -> record.entry.kind == Kind.COMMITTED
+                        && Row.of(record.entry).equals(row))
                 .reduce((earlier, later) -> later);
     }
 

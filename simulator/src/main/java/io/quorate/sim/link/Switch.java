@@ -156,8 +156,8 @@ final class Switch {
             }
             other.nodes
                     .get(id - 1)
-                    .onLoop(runtime -> task.accept(
-                            new QuorateSource.Node(runtime.api(), runtime.security().state())));
+                    .onLoop(runtime -> task.accept(new QuorateSource.Node(
+                            runtime.api(), runtime.security().state())));
             return true;
         }
     }
@@ -197,14 +197,17 @@ final class Switch {
         regions.forEach(region -> region.faults.start());
         Region first = regions.get(0);
         for (String topic : topics()) {
-            int count = (int) partitions.stream().filter(each -> each.topic().equals(topic)).count();
+            int count = (int) partitions.stream()
+                    .filter(each -> each.topic().equals(topic))
+                    .count();
             TopicSettings plain = TopicSettings.DEFAULT.with(TopicSetting.SEGMENT_MS, 600L);
             TopicSettings settings = topic.equals(TABLE.topic())
                     ? plain.compacted().with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.1)
                     : plain;
             first.<ClusterView.TopicView>await(
                     "a topic",
-                    (node, answer) -> node.createTopic(topic, count, 0, settings, created -> answer.accept(node.topic(topic))));
+                    (node, answer) ->
+                            node.createTopic(topic, count, 0, settings, created -> answer.accept(node.topic(topic))));
         }
         Region second = regions.get(1);
         second.await("the link", creation(false), CreateLinkResponse::getCreated);
@@ -212,7 +215,8 @@ final class Switch {
     }
 
     private Region.Request<CreateLinkResponse> creation(boolean isDryRun) {
-        return Region.creation(CreateLinkRequest.newBuilder().setSelection(Region.ALL).setDryRun(isDryRun));
+        return Region.creation(
+                CreateLinkRequest.newBuilder().setSelection(Region.ALL).setDryRun(isDryRun));
     }
 
     private boolean hasAllTopics(LinkDescription link) {
@@ -235,7 +239,8 @@ final class Switch {
                 Optional.ofNullable(queues.get(region)).ifPresent(InputQueue::step);
             }
             if (cluster.oneIn(5)) {
-                region.ask(Region.description(), result -> result.ifOkOrElse(link -> check(region, link), refusal -> {}));
+                region.ask(
+                        Region.description(), result -> result.ifOkOrElse(link -> check(region, link), refusal -> {}));
             }
             if (cluster.oneIn(8)) {
                 region.ask(Region.description(), result -> runAnyCommand(region, result));
@@ -258,9 +263,12 @@ final class Switch {
             String name = "v" + values++;
             boolean shares = partition.equals(TABLE) && !cluster.oneIn(3);
             Row row = new Row(
-                    cluster.wallMillis(), shares ? SHARED_KEY + cluster.prng.nextInt(KEYS) : name, Row.padded(name, cluster.prng));
+                    cluster.wallMillis(),
+                    shares ? SHARED_KEY + cluster.prng.nextInt(KEYS) : name,
+                    Row.padded(name, cluster.prng));
             Region.append(node.openAppend(partition, OptionalLong.empty()), Row.batchOf(List.of(row), 0, 0), result -> {
-                result.ifOkOrElse(offset -> region.after(0, () -> onAcknowledged(region, partition, offset, row)), refusal -> {});
+                result.ifOkOrElse(
+                        offset -> region.after(0, () -> onAcknowledged(region, partition, offset, row)), refusal -> {});
                 answer.accept(result);
             });
         };
@@ -309,8 +317,12 @@ final class Switch {
             }
             case 2 -> {
                 // Nothing stops the source's producers, so the operator may promote only where that is refused or over.
-                boolean isHarmless = link.filter(found -> found.getFenced() || found.getPromoted()).isPresent();
-                region.command("promote", Region.promotion(PromoteLinkRequest.newBuilder().setDryRun(!isHarmless)), any -> {});
+                boolean isHarmless = link.filter(found -> found.getFenced() || found.getPromoted())
+                        .isPresent();
+                region.command(
+                        "promote",
+                        Region.promotion(PromoteLinkRequest.newBuilder().setDryRun(!isHarmless)),
+                        any -> {});
             }
             case 3, 4 -> link.filter(found -> mayForce && hasAllTopics(found)).ifPresent(found -> force(region, found));
             case 5 -> {
@@ -335,7 +347,8 @@ final class Switch {
         region.command(
                 "promote --force",
                 Region.promotion(PromoteLinkRequest.newBuilder().setForce(true)),
-                result -> region.metIf(result instanceof Result.Ok && link.getFenced(), RareState.FENCE_ENDED_BY_FORCE));
+                result ->
+                        region.metIf(result instanceof Result.Ok && link.getFenced(), RareState.FENCE_ENDED_BY_FORCE));
         if (cluster.oneIn(4)) {
             region.faults.interrupt(150);
         }
@@ -368,31 +381,42 @@ final class Switch {
         isGroupCopied |= finishedReversals == 0 && !hasForced && link.getGroups() > 0 && link.getTroublesCount() == 0;
         TopicPartition partition = cluster.any(partitions);
         if (Region.covers(link, List.of(partition.topic()))) {
-            region.ask(ReadLog.of(partition), result -> result.ifOkOrElse(
-                    log -> requireRecords(partition, List.of(log), link.getCopiedUntilMs(), Invariant.COPIED_UNTIL_IS_TRUE),
-                    refusal -> {}));
+            region.ask(
+                    ReadLog.of(partition),
+                    result -> result.ifOkOrElse(
+                            log -> requireRecords(
+                                    partition, List.of(log), link.getCopiedUntilMs(), Invariant.COPIED_UNTIL_IS_TRUE),
+                            refusal -> {}));
         }
     }
 
     /** One of these logs has each record that was acknowledged before this time, unless a reversal has saved it. */
     private void requireRecords(TopicPartition partition, List<ReadLog> logs, long untilMillis, Invariant invariant) {
-        acknowledgedIn(partition).forEach(record -> Violation.require(
-                record.millis() >= untilMillis
-                        || record.row().key().startsWith(SHARED_KEY)
-                        || saved.contains(record.row().value())
-                        || logs.stream().anyMatch(log -> record.row().equals(log.rows().get(record.offset()))),
-                invariant,
-                "%s lacks %s", partition, record));
+        acknowledgedIn(partition)
+                .forEach(record -> Violation.require(
+                        record.millis() >= untilMillis
+                                || record.row().key().startsWith(SHARED_KEY)
+                                || saved.contains(record.row().value())
+                                || logs.stream().anyMatch(log -> record.row()
+                                        .equals(log.rows().get(record.offset()))),
+                        invariant,
+                        "%s lacks %s",
+                        partition,
+                        record));
     }
 
     private void finish() {
         List<Region> writers = new ArrayList<>();
-        regions.get(0).await(() -> "a reversal: " + reversals.get(reversals.size() - 1).reasons(), () -> {
-            if (!reversals.stream().allMatch(ReverseCommand::isOver)) {
-                return false;
-            }
-            return settle(writers);
-        });
+        regions.get(0)
+                .await(
+                        () -> "a reversal: "
+                                + reversals.get(reversals.size() - 1).reasons(),
+                        () -> {
+                            if (!reversals.stream().allMatch(ReverseCommand::isOver)) {
+                                return false;
+                            }
+                            return settle(writers);
+                        });
         if (writers.isEmpty()) {
             checkWithoutLink();
         } else {
@@ -423,7 +447,10 @@ final class Switch {
     private void checkWithoutLink() {
         for (TopicPartition partition : partitions) {
             List<ReadLog> logs = regions.stream()
-                    .filter(region -> region.cluster.registry().flatMap(registry -> registry.topic(partition.topic())).isPresent())
+                    .filter(region -> region.cluster
+                            .registry()
+                            .flatMap(registry -> registry.topic(partition.topic()))
+                            .isPresent())
                     .map(region -> region.await("a read", ReadLog.of(partition)))
                     .toList();
             requireRecords(partition, logs, Long.MAX_VALUE, Invariant.PROMOTION_LOSES_NOTHING);
@@ -444,7 +471,8 @@ final class Switch {
         }
         Optional<Processor> processor = Optional.ofNullable(processors.get(writer));
         processor.ifPresent(Processor::finish);
-        processor.ifPresent(finished -> finished.check(hasForced, input -> mayLackOutputs || saved.contains(input.value())));
+        processor.ifPresent(
+                finished -> finished.check(hasForced, input -> mayLackOutputs || saved.contains(input.value())));
         Optional.ofNullable(queues.get(writer)).ifPresent(InputQueue::finish);
         long nowMillis = cluster.wallMillis();
         standby.await("the copy", Region.description(), link -> {
@@ -463,7 +491,11 @@ final class Switch {
             long written = writer.await("an offset", Processor.position(Optional.empty()));
             long copied = standby.await("an offset", Processor.position(Optional.empty()));
             Violation.require(
-                    written == copied, Invariant.COPIED_UNTIL_IS_TRUE, "the group is at %d, and its copy at %d", written, copied);
+                    written == copied,
+                    Invariant.COPIED_UNTIL_IS_TRUE,
+                    "the group is at %d, and its copy at %d",
+                    written,
+                    copied);
         }
     }
 

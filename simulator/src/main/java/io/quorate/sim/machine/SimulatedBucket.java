@@ -61,23 +61,23 @@ public final class SimulatedBucket {
     public interface Watcher {
         /** For a bucket without checkers. */
         Watcher NONE = new Watcher() {
-        @Override
-        public ReplicaObserver newObserver() {
-            return ReplicaObserver.NONE;
-        }
+            @Override
+            public ReplicaObserver newObserver() {
+                return ReplicaObserver.NONE;
+            }
 
-        @Override
-        public void onAsked(int node, String key, boolean isWrite) {}
+            @Override
+            public void onAsked(int node, String key, boolean isWrite) {}
 
-        @Override
-        public void onPut(int node, String key, boolean isAnswered) {}
+            @Override
+            public void onPut(int node, String key, boolean isAnswered) {}
 
-        @Override
-        public void onDeleted(String key) {}
+            @Override
+            public void onDeleted(String key) {}
 
-        @Override
-        public void onMended(String key) {}
-};
+            @Override
+            public void onMended(String key) {}
+        };
 
         /** Returns the observer of a process that starts now. */
         ReplicaObserver newObserver();

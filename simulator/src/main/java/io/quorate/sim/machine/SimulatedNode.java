@@ -224,7 +224,8 @@ public final class SimulatedNode implements Machine {
 
     /** Gives the node a zone, and the default pace of scrubbing. It must be in service. */
     public void placeIn(String zone, int replaceVoterAfterMillis) {
-        settings = settings(CLUSTER_ID,
+        settings = settings(
+                        CLUSTER_ID,
                         id,
                         List.copyOf(settings.peerAddresses().keySet()),
                         options,

@@ -117,7 +117,9 @@ public final class UncheckedNode implements Machine {
                 Stream.concat(founders.stream(), Stream.of(id)).distinct().toList();
         ScrubSettings scrub = scrubs ? SimulatedNode.SCRUB : ScrubSettings.DEFAULT;
         this.joining = SimulatedNode.settings(clusterId, id, all, options, true, scrub);
-        this.settings = founders.contains(id) ? SimulatedNode.settings(clusterId, id, founders, options, false, scrub) : joining;
+        this.settings = founders.contains(id)
+                ? SimulatedNode.settings(clusterId, id, founders, options, false, scrub)
+                : joining;
         this.time = time;
         this.network = network;
         this.prng = prng;

@@ -99,7 +99,8 @@ public final class UncheckedCluster {
         List<NodeId> founders =
                 IntStream.rangeClosed(1, founderCount).mapToObj(NodeId::new).toList();
         for (int id = 1; id <= machines; id++) {
-            nodes.add(new UncheckedNode(clusterId, new NodeId(id), founders, options, mayRot, time, network, prng.split()));
+            nodes.add(new UncheckedNode(
+                    clusterId, new NodeId(id), founders, options, mayRot, time, network, prng.split()));
         }
     }
 

@@ -113,7 +113,8 @@ final class SoakTally {
     List<RareState> missing(Soak.Kind kind) {
         List<RareState> missing = new ArrayList<>();
         for (RareState state : RareState.values()) {
-            long ofItsKind = kind != Soak.Kind.MIXED ? seeds : state.needsOperator() ? operatorSeeds : seeds - operatorSeeds;
+            long ofItsKind =
+                    kind != Soak.Kind.MIXED ? seeds : state.needsOperator() ? operatorSeeds : seeds - operatorSeeds;
             if (kindOf(state) == kind && ofItsKind >= state.surelyMetBy() && !states.containsKey(state)) {
                 missing.add(state);
             }

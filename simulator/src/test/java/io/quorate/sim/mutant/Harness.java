@@ -76,7 +76,11 @@ enum Harness {
 
     /** A small harness gets this many times more seeds, because its runs are faster. */
     int seedFactor() {
-        return this == CORE || this == STORE ? 20 : 1;
+        return switch (this) {
+            case CORE, STORE -> 20;
+            case LINK_MOVE, LINK_SWITCH -> 3;
+            default -> 1;
+        };
     }
 
     /** The names of the invariants that this harness checks. */

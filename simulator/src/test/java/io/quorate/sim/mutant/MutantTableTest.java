@@ -33,7 +33,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * <pre>
  *   -Dmutants=all                 or a list of ids, separated by commas
  *   -Dmutants.hunts=5             hunts per mutant; the first begins with its known seed
- *   -Dmutants.seeds=1000          most seeds per hunt; multiplied by 20 for the small harnesses
+ *   -Dmutants.seeds=1000          most seeds per hunt; multiplied for the small harnesses
  *   -Dmutants.first=1             the seed at which the search begins
  *   -Dmutants.control-seeds=100   seeds per control, multiplied likewise; at least as many as the longest hunt took
  *   -Dmutants.remember=true       writes down the seeds that find the mutants; see {@link KnownSeeds}

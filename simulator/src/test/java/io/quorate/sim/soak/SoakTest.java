@@ -43,7 +43,8 @@ class SoakTest {
                 Integer.getInteger("soak.processes", Runtime.getRuntime().availableProcessors()),
                 Path.of("target", "soak"),
                 Boolean.getBoolean("soak.links")
-? Soak.Kind.LINKS : Boolean.getBoolean("soak.queues") ? Soak.Kind.QUEUES : Soak.Kind.MIXED);
+                        ? Soak.Kind.LINKS
+                        : Boolean.getBoolean("soak.queues") ? Soak.Kind.QUEUES : Soak.Kind.MIXED);
 
         assertTrue(Soak.run(options, System.out));
     }
@@ -55,7 +56,8 @@ class SoakTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
 
         boolean clean = Soak.run(
-                new Soak.Options(3, 1, 2, directory, Soak.Kind.MIXED), new PrintStream(out, true, StandardCharsets.UTF_8));
+                new Soak.Options(3, 1, 2, directory, Soak.Kind.MIXED),
+                new PrintStream(out, true, StandardCharsets.UTF_8));
 
         String text = out.toString(StandardCharsets.UTF_8);
         assertTrue(clean, text);

@@ -244,7 +244,8 @@ final class Promotion {
         if (copy.isHalted()) {
             return copy.trouble().filter(any -> !request.getAcceptDifferences());
         }
-        if (ends.filter(known -> copy.hasReached(source, known.highWatermark()) && copy.nextOffset() == known.highWatermark())
+        if (ends.filter(known ->
+                        copy.hasReached(source, known.highWatermark()) && copy.nextOffset() == known.highWatermark())
                 .isEmpty()) {
             return copy.trouble().or(() -> Optional.of("the copy has not reached the end of the source yet"));
         }

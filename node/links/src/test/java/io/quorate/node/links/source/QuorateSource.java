@@ -102,8 +102,8 @@ public final class QuorateSource implements SourceCalls {
     private <T> void atRegistryNode(BiConsumer<Node, Consumer<Result<T>>> work, Consumer<Result<T>> answer) {
         this.<T>call(
                 done -> {
-                    if (!other.enter(other.registryLeader(), node -> node.api()
-                            .whenCurrent(() -> work.accept(node, done)))) {
+                    if (!other.enter(
+                            other.registryLeader(), node -> node.api().whenCurrent(() -> work.accept(node, done)))) {
                         done.accept(refused(Reason.SOURCE_UNAVAILABLE));
                     }
                 },
@@ -353,8 +353,8 @@ public final class QuorateSource implements SourceCalls {
     @Override
     public void readAccess(Payload knownDigest, Consumer<Result<Access>> answer) {
         atRegistryNode(
-                (node, done) -> done.accept(
-                        new Result.Ok<>(new Access(other.clusterId(), node.access().copyUnless(knownDigest)))),
+                (node, done) -> done.accept(new Result.Ok<>(
+                        new Access(other.clusterId(), node.access().copyUnless(knownDigest)))),
                 answer);
     }
 

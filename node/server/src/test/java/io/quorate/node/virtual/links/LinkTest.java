@@ -385,7 +385,8 @@ class LinkTest {
     }
 
     @Test
-    @DisplayName("names no later time and is not promoted while a fetch hangs at a leader that its source has lost with records")
+    @DisplayName(
+            "names no later time and is not promoted while a fetch hangs at a leader that its source has lost with records")
     void hangingFetch() {
         orders.append("a", "b");
         linked.follow();
