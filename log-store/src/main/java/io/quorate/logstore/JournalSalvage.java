@@ -195,7 +195,7 @@ public final class JournalSalvage {
         List<LostEntry> lost = new ArrayList<>();
         long offset = nextOffset;
         long offsets = next.baseOffset() - nextOffset;
-        boolean hasHole = offsets > MAX_RECORDS_IN_RUN || LostEntry.spanHole(next.index() - last.index() - 1, offsets);
+        boolean hasHole = LostEntry.spanHole(next.index() - last.index() - 1, offsets, MAX_RECORDS_IN_RUN);
         for (long index = last.index() + 1; index < next.index(); index++) {
             long left = Math.max(0, next.baseOffset() - offset);
             int records = hasHole ? LostEntry.partOfHole(left) : (int) (left / (next.index() - index));

@@ -17,15 +17,14 @@ public record LostEntry(EntryId id, EntryType type, long baseOffset, int recordC
     /** Up to this many offsets, a substitute with a record for each one is small enough to be sent. */
     public static final int MAX_RECORDS = 790_000;
 
-    /** No segment is taken to have more records. */
-    private static final long MAX_RECORDS_IN_RUN = 100_000_000;
-
     /**
      * Whether adjacent lost entries have too many offsets to be records, so that they had a hole. They must not share those offsets
      * evenly, because each of them would then get a record for every one.
+     *
+     * @param maxRecords the most records that the caller replaces one by one
      */
-    public static boolean spanHole(long entries, long offsets) {
-        return offsets > MAX_RECORDS_IN_RUN || offsets > entries * MAX_RECORDS;
+    public static boolean spanHole(long entries, long offsets, long maxRecords) {
+        return offsets > maxRecords || offsets > entries * MAX_RECORDS;
     }
 
     /** The offsets of the next entry in such a run, of those that are left. */

@@ -96,7 +96,10 @@ final class StoreWrites {
         journaled.forceDecisions();
         List<LogEntry> latest = entries.isEmpty() ? young : entries;
         if (!latest.isEmpty()) {
-            now.hardState().reserve(latest.get(latest.size() - 1).nextOffset());
+            now.hardState()
+                    .reserve(
+                            latest.get(latest.size() - 1).nextOffset(),
+                            Stream.concat(young.stream(), entries.stream()));
         }
         now.hardState().forceState();
         try {

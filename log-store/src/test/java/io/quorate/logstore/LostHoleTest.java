@@ -3,7 +3,6 @@ package io.quorate.logstore;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.raft.log.EntryId;
@@ -22,6 +21,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The hole lies amid so many lost entries that an even share of the smallest one would pass for records. */
@@ -44,12 +44,13 @@ class LostHoleTest {
 
     static Stream<Arguments> rows() {
         Stream<Arguments> everywhere = Stream.of(Place.values())
-                .flatMap(place -> LongStream.of(150_000_000, 1_000_000_000, 1L << 31, 1L << 37)
+                .flatMap(place -> LongStream.of(5_000_000, 50_000_000, 150_000_000, 1_000_000_000, 1L << 31, 1L << 37)
                         .mapToObj(hole -> Arguments.of(place, hole)));
-        // A salvage has all its substitutes in memory, and nothing else lets the node start again.
+        // The salvage of a journal gives a record to each of these offsets.
         return Stream.concat(
                 everywhere,
-                Stream.of(Arguments.of(Place.JOURNAL, 5_000_000L), Arguments.of(Place.JOURNAL, 50_000_000L)));
+                Stream.of(Place.MIDDLE, Place.MIDDLE_WITH_COPY, Place.END)
+                        .map(place -> Arguments.of(place, 2_100_000L)));
     }
 
     @ParameterizedTest(name = "{0}, {1} offsets")
@@ -65,9 +66,7 @@ class LostHoleTest {
 
         List<LostEntry> lost = place == Place.JOURNAL ? salvage() : giveUp(place);
 
-        long records = lost.stream()
-                .mapToLong(entry -> entry.recordCount() > LostEntry.MAX_RECORDS ? 2 : entry.recordCount())
-                .sum();
+        long records = recordsOf(lost);
         assertTrue(records <= LostEntry.MAX_RECORDS, records + " records");
         assertTrue(lost.size() <= entries.size(), lost.size() + " entries");
         assertEquals(entries.get(0), kept.get(0));
@@ -76,18 +75,37 @@ class LostHoleTest {
         assertTrue(place == Place.END ? lastKept.nextOffset() >= last.nextOffset() : lastKept.equals(last));
     }
 
+    @ParameterizedTest(name = "{0}, {1} offsets")
+    @CsvSource({"MIDDLE, 2000000", "END, 50000000", "JOURNAL, 4000000"})
+    @DisplayName("gives a record to each offset of lost entries that had no hole, also after an intact hole:")
+    void manyRecords(Place place, long offsets) {
+        logs.vote(GROUP);
+        write(place, "first", 1_000_000_000, Integer.MAX_VALUE);
+        write(place, "first", NEIGHBOURS);
+        write(place, DOOMED, offsets, 20_000);
+        write(place, place == Place.END ? DOOMED : "last", NEIGHBOURS);
+
+        List<LostEntry> lost = place == Place.JOURNAL ? salvage() : giveUp(place);
+
+        assertTrue(recordsOf(lost) >= offsets, recordsOf(lost) + " records");
+    }
+
     @Test
-    @DisplayName("still refuses to replace millions of offsets that may all have had records")
-    void manyRecords() {
+    @DisplayName("goes on after many small holes, which nothing tells from records")
+    void manySmallHoles() {
         logs.vote(GROUP);
         write(Place.MIDDLE, "first", NEIGHBOURS);
         write(Place.MIDDLE, DOOMED, NEIGHBOURS * 20_000L, 20_000);
         write(Place.MIDDLE, "last", NEIGHBOURS);
 
-        String why = assertThrows(IllegalArgumentException.class, () -> giveUp(Place.MIDDLE))
-                .getMessage();
+        assertEquals(20_000 + 2, recordsOf(giveUp(Place.MIDDLE)), "the first entry has kept its header");
+        assertEquals(entries.get(entries.size() - 1), kept.get(kept.size() - 1));
+    }
 
-        assertTrue(why.contains("at most 2000000 can be replaced"), why);
+    private static long recordsOf(List<LostEntry> lost) {
+        return lost.stream()
+                .mapToLong(entry -> entry.recordCount() > LostEntry.MAX_RECORDS ? 2 : entry.recordCount())
+                .sum();
     }
 
     private void write(Place place, String text, int count) {

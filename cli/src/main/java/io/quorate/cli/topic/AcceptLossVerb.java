@@ -44,6 +44,7 @@ import picocli.CommandLine.Parameters;
         header = "Give up records that are damaged on all replicas of a partition, for good.",
         description = {
             "All other records are kept. Each lost record keeps its offset, and becomes an empty one with the header quorate.lost.",
+            "A very large range, such as the hole of a link, gets such records only at its edges.",
             "If the end of the log is destroyed, such records also take all offsets that it may have had.",
             "Refused as long as another replica may still have the records.",
             "It also gives up tiered records that the bucket has lost, once the status names them.",

@@ -2,6 +2,7 @@
 package io.quorate.logstore.internal.format;
 
 import io.quorate.logstore.CorruptLogException;
+import io.quorate.logstore.LostEntry;
 import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.StoreIdentity;
@@ -10,6 +11,7 @@ import io.quorate.logstore.io.Disk;
 import io.quorate.logstore.io.DiskFile;
 import io.quorate.logstore.io.DurableFile;
 import io.quorate.raft.log.HardState;
+import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The file with term, vote and {@link Marks}. It has two copies ("slots") of {@value #SLOT_BYTES} bytes, 4 KiB apart:
@@ -32,7 +35,8 @@ import java.util.function.UnaryOperator;
  *  80   8  first index of the log that is replacing this one, or 0; see {@link Marks}
  *  88   8  first index that a running cut removes, or 0
  *  96   8  end of the reserved offsets, or 0; see {@link #reserve}
- * 104      zeros
+ * 104   8  end of the last large hole, or 0; see {@link #holesEnd}
+ * 112      zeros
  * 508   4  CRC32C of the slot
  * </pre>
  *
@@ -74,6 +78,7 @@ public final class HardStateFile implements AutoCloseable {
     /** Volatile, because each append reads it and must not wait for a force of the marks. */
     private volatile long reservedEnd;
 
+    private long holesEnd;
     private long sequence;
     private boolean dirty;
     /** True while a new term or vote waits to be forced. Set by the writing thread. */
@@ -89,13 +94,14 @@ public final class HardStateFile implements AutoCloseable {
         this.state = newest.state();
         this.marks = newest.marks();
         this.reservedEnd = newest.reservedEnd();
+        this.holesEnd = newest.holesEnd();
         this.sequence = newest.sequence();
         this.newestSlot = newestSlot;
         this.dirty = needsRepair;
     }
 
     /** The contents of one intact copy. */
-    public record Slot(long sequence, HardState state, Marks marks, long reservedEnd) {}
+    public record Slot(long sequence, HardState state, Marks marks, long reservedEnd, long holesEnd) {}
 
     /**
      * The minimum that the log on this disk must contain.
@@ -212,7 +218,7 @@ public final class HardStateFile implements AutoCloseable {
     public static HardStateFile create(Disk disk, Path directory, StoreIdentity identity) throws IOException {
         Path path = directory.resolve(NAME);
         Path temporary = DurableFile.temporaryOf(path);
-        Slot initial = new Slot(1, HardState.INITIAL, Marks.INITIAL, 0);
+        Slot initial = new Slot(1, HardState.INITIAL, Marks.INITIAL, 0, 0);
         DurableFile.write(disk, temporary, file -> {
             file.write(encode(initial, identity), 0);
             file.write(encode(initial, identity), SLOT_DISTANCE_BYTES);
@@ -294,7 +300,7 @@ public final class HardStateFile implements AutoCloseable {
                     slot.getLong(40), votedFor == 0 ? Optional.empty() : Optional.of(new NodeId(votedFor)));
             Marks marks =
                     new Marks(slot.getLong(56), slot.getLong(64), slot.getLong(72), slot.getLong(80), slot.getLong(88));
-            return Optional.of(new Slot(slot.getLong(32), state, marks, slot.getLong(96)));
+            return Optional.of(new Slot(slot.getLong(32), state, marks, slot.getLong(96), slot.getLong(104)));
         } catch (IllegalArgumentException e) {
             throw new CorruptLogException(path, position, 0, "impossible " + e.getMessage());
         }
@@ -312,7 +318,8 @@ public final class HardStateFile implements AutoCloseable {
                 .putLong(72, slot.marks().durableIndex())
                 .putLong(80, slot.marks().resetTo())
                 .putLong(88, slot.marks().cuttingFrom())
-                .putLong(96, slot.reservedEnd());
+                .putLong(96, slot.reservedEnd())
+                .putLong(104, slot.holesEnd());
         Headers.seal(bytes);
         return ByteBuffer.allocate(SLOT_DISTANCE_BYTES).put(bytes.rewind()).rewind();
     }
@@ -375,12 +382,19 @@ public final class HardStateFile implements AutoCloseable {
      * Durably reserves the offsets before {@code nextOffset}. Call it before their records are written to a segment. If
      * damage destroys the end of the log, nothing else bounds the offsets that were used: a few compressed bytes may
      * have held any number of records. One thread at a time.
+     *
+     * @param entries those that will be written. They are read only if the reservation grows
      */
-    public void reserve(long nextOffset) throws IOException {
+    public void reserve(long nextOffset, Stream<LogEntry> entries) throws IOException {
         long end = reservedEnd(nextOffset);
         if (end > Math.max(FIRST_OFFSETS, reservedEnd)) {
+            long lastHoleEnd = entries.filter(entry -> entry.recordCount() > LostEntry.MAX_RECORDS)
+                    .mapToLong(LogEntry::nextOffset)
+                    .max()
+                    .orElse(0);
             synchronized (this) {
                 reservedEnd = end;
+                holesEnd = Math.max(holesEnd, lastHoleEnd);
                 dirty = true;
                 force();
             }
@@ -394,6 +408,14 @@ public final class HardStateFile implements AutoCloseable {
     public long reservedEnd(long nextOffset) {
         long end = Math.max(FIRST_OFFSETS, reservedEnd);
         return nextOffset <= end ? end : nextOffset + RESERVED_AHEAD;
+    }
+
+    /**
+     * The end of the last entry that had too many offsets to be records, and needed a reservation; 0 if there was none. Nothing else tells
+     * whether a destroyed end had a hole.
+     */
+    public synchronized long holesEnd() {
+        return holesEnd;
     }
 
     /** Terms only rise, and a member votes at most once in a term. */
@@ -426,7 +448,9 @@ public final class HardStateFile implements AutoCloseable {
     }
 
     private void forceSlot(int slot) throws IOException {
-        file.write(encode(new Slot(sequence, state, marks, reservedEnd), identity), (long) slot * SLOT_DISTANCE_BYTES);
+        file.write(
+                encode(new Slot(sequence, state, marks, reservedEnd, holesEnd), identity),
+                (long) slot * SLOT_DISTANCE_BYTES);
         file.force();
     }
 

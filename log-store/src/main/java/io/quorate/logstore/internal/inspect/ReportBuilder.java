@@ -89,7 +89,8 @@ public final class ReportBuilder {
                         slot.sequence(),
                         HardStateFile.isLater(log.state(), slot.state()) ? log.state() : slot.state(),
                         slot.marks().durableTo(log.young().settled().index()),
-                        slot.reservedEnd()))
+                        slot.reservedEnd(),
+                        slot.holesEnd()))
                 .orElse(slot);
     }
 

@@ -26,8 +26,11 @@ public final class LostEntries {
     /** A lost extent may have had many records. Their substitutes must fit into entries that can be sent and read. */
     private static final int RECORDS_PER_ENTRY = 10_000;
 
-    /** The substitutes for all of them are in memory at once. */
-    private static final long MAX_GUESSED = 2_000_000;
+    /** More offsets in one place count as a hole, because their substitutes are all in memory at once. */
+    static final long MAX_GUESSED = 2_000_000;
+
+    /** The limit for a destroyed end without a known hole. Its substitutes are made one at a time. No segment is taken to have more. */
+    static final long MAX_GUESSED_AT_END = 100_000_000;
 
     private final FrameReader reader;
     private final SnapshotFiles snapshots;
@@ -38,6 +41,8 @@ public final class LostEntries {
     private EntryId last;
     private long nextOffset;
     private long timestampMillis;
+    /** More offsets in one place count as a hole. */
+    private long maxRecords = MAX_GUESSED;
 
     private interface Listing {
         List<LostEntry> list(LostEntries lost, Segment segment) throws IOException;
@@ -161,12 +166,13 @@ public final class LostEntries {
         if (last.index() < damage.firstIndex()) {
             withHeader().forEach(this::add);
         }
+        maxRecords = log.hardState().holesEnd() > nextOffset ? MAX_GUESSED : MAX_GUESSED_AT_END;
         long durableIndex = log.hardState().marks().durableIndex();
         passSnapshots(snapshots.endsOnDisk(last.index() + 1, durableIndex), Math.max(1, last.term()), Long.MAX_VALUE);
         long end = log.hardState().reservedEnd(nextOffset);
         long offsets = end - nextOffset;
         long usual = offsets / RECORDS_PER_ENTRY + 1;
-        long entries = LostEntry.spanHole(usual, offsets) ? offsets / Integer.MAX_VALUE + 1 : usual;
+        long entries = LostEntry.spanHole(usual, offsets, maxRecords) ? offsets / Integer.MAX_VALUE + 1 : usual;
         long lastIndex = Math.max(last.index() + entries, durableIndex);
         // With a later term, this log could outvote a replica that has committed entries of the terms in between.
         spreadUpTo(new EntryId(Math.max(1, last.term()), lastIndex), end);
@@ -237,17 +243,13 @@ public final class LostEntries {
             throw new IllegalArgumentException("the entries after the damage do not continue those before it");
         }
         checkGuessed(end.index() - last.index());
-        int first = lost.size();
         if (last.index() + 1 < end.index()) {
             long term = last.term() == 0 ? end.term() : last.term();
             passSnapshots(snapshots.endsOnDisk(last.index() + 1, end.index() - 1), term, offset);
         }
         spreadUpTo(end, offset);
-        long records = lost.subList(first, lost.size()).stream()
-                .mapToLong(LostEntry::recordCount)
-                .filter(count -> count <= LostEntry.MAX_RECORDS)
-                .sum();
-        checkGuessed(records + offset - nextOffset);
+        // Offsets are left only if the lost entries cannot have had them.
+        checkGuessed(offset - nextOffset);
     }
 
     private static void checkGuessed(long guessed) {
@@ -258,7 +260,7 @@ public final class LostEntries {
     }
 
     private void spreadUpTo(EntryId end, long offset) {
-        boolean hasHole = LostEntry.spanHole(end.index() - last.index(), offset - nextOffset);
+        boolean hasHole = LostEntry.spanHole(end.index() - last.index(), offset - nextOffset, maxRecords);
         for (long left = end.index() - last.index(); left > 0; left--) {
             long all = offset - nextOffset;
             int records = hasHole

@@ -325,7 +325,7 @@ public record Repair(
 
     private void write(SegmentHeader header, List<LogEntry> entries, Optional<Old> old, Damage damage)
             throws IOException {
-        hardState.reserve(entries.get(entries.size() - 1).nextOffset());
+        hardState.reserve(entries.get(entries.size() - 1).nextOffset(), entries.stream());
         long seed = Hashes.seed(identity, header.baseIndex());
         replace(header, (file, output) -> {
             if (old.isPresent()) {

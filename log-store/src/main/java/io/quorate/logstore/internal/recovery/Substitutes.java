@@ -38,6 +38,10 @@ public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> l
                 all.copies.put(copy.index(), copy);
             }
         }
+        // A copy may replace the entry that the guess has given a hole. The hole then belongs to another one.
+        long maxRecords = damaged.stream().anyMatch(entry -> entry.recordCount() > LostEntry.MAX_RECORDS)
+                ? LostEntries.MAX_GUESSED
+                : LostEntries.MAX_GUESSED_AT_END;
         List<LostEntry> run = new ArrayList<>();
         for (LostEntry entry : damaged) {
             long index = entry.id().index();
@@ -45,13 +49,13 @@ public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> l
                 continue;
             }
             if (!run.isEmpty() && run.get(run.size() - 1).id().index() + 1 != index) {
-                all.fit(run, snapshots);
+                all.fit(run, snapshots, maxRecords);
                 run.clear();
             }
             run.add(entry);
         }
         if (!run.isEmpty()) {
-            all.fit(run, snapshots);
+            all.fit(run, snapshots, maxRecords);
         }
         return all;
     }
@@ -63,7 +67,7 @@ public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> l
     }
 
     /** Adds consecutive lost entries. Their neighbours and the snapshots among them fix their offsets. */
-    private void fit(List<LostEntry> run, List<SnapshotFiles.End> snapshots) {
+    private void fit(List<LostEntry> run, List<SnapshotFiles.End> snapshots, long maxRecords) {
         LostEntry first = run.get(0);
         LostEntry last = run.get(run.size() - 1);
         LogEntry before = copies.get(first.id().index() - 1);
@@ -81,21 +85,21 @@ public record Substitutes(NavigableMap<Long, LogEntry> copies, List<LostEntry> l
             if (at >= from
                     && at < run.size() - 1
                     && snapshot.fits(Math.max(run.get(at).id().term(), minTerm), offset, end)) {
-                place(run.subList(from, at + 1), minTerm, offset, snapshot.nextOffset());
+                place(run.subList(from, at + 1), minTerm, offset, snapshot.nextOffset(), maxRecords);
                 from = at + 1;
                 offset = snapshot.nextOffset();
             }
         }
-        place(run.subList(from, run.size()), minTerm, offset, end);
+        place(run.subList(from, run.size()), minTerm, offset, end, maxRecords);
     }
 
     /** Adds the entries between two offsets. If that moves them, they share the offsets evenly, unless they had a hole. */
-    private void place(List<LostEntry> run, long minTerm, long start, long end) {
+    private void place(List<LostEntry> run, long minTerm, long start, long end, long maxRecords) {
         LostEntry last = run.get(run.size() - 1);
         boolean isMoved = start != run.get(0).baseOffset() || end != last.baseOffset() + last.recordCount();
         long offset = start;
         long left = run.size();
-        boolean hasHole = LostEntry.spanHole(left, end - start);
+        boolean hasHole = LostEntry.spanHole(left, end - start, maxRecords);
         for (LostEntry entry : run) {
             int share = hasHole ? LostEntry.partOfHole(end - offset) : (int) ((end - offset + left - 1) / left);
             int records = isMoved ? share : entry.recordCount();
