@@ -69,6 +69,7 @@ final class CopyBack {
     final Findings.Sentences obstacles = new Findings.Sentences("obstacle");
     final Findings.Sentences differences = new Findings.Sentences("difference");
 
+    private final Findings.Sentences repeats = new Findings.Sentences("difference");
     private final Here here;
     private final SourceReader source;
     private final SourceWriter writer;
@@ -134,6 +135,7 @@ final class CopyBack {
             if (!checkSource(state, file)) {
                 return false;
             }
+            returns.values().forEach(each -> each.repeats().forEach(repeats::add));
             setGroups(state, file);
             file.force();
         }
@@ -200,7 +202,10 @@ final class CopyBack {
 
     private boolean settle(Partition partition) throws IOException {
         Optional<String> why = of(returns, partition).settle();
-        why.ifPresent(sentence -> obstacles.add(partition + ": " + sentence));
+        if (why.isPresent()) {
+            obstacles.add(partition + ": " + why.get());
+            of(returns, partition).repeats().forEach(obstacles::add);
+        }
         return why.isEmpty();
     }
 
@@ -337,11 +342,12 @@ final class CopyBack {
     }
 
     int exitCode() {
-        return differences.count() > 0 ? ExitCode.UNHEALTHY : ExitCode.OK;
+        return differences.count() + repeats.count() > 0 ? ExitCode.UNHEALTHY : ExitCode.OK;
     }
 
     List<String> lines() {
         List<String> lines = new ArrayList<>(differences.lines());
+        lines.addAll(repeats.lines());
         offsets.values().stream()
                 .filter(own -> own.deletedBelow() > 0)
                 .forEach(own -> lines.add("note: " + own.partition + ": records below offset " + own.deletedBelow()
@@ -387,6 +393,8 @@ final class CopyBack {
                 List.copyOf(lifted),
                 "mayBeFenced",
                 List.copyOf(mayBeFenced),
+                "repeats",
+                repeats.json(),
                 "differences",
                 differences.json());
     }

@@ -32,9 +32,10 @@ import java.util.stream.Stream;
  * <pre>
  * quorate-copy-back 1 LINK SOURCE_CLUSTER THIS_CLUSTER
  * producer ID
- * batch TOPIC PARTITION PROMOTED_AT SOURCE_END SUM FROM UNTIL [FROM UNTIL]...   durable before the batch is sent
+ * batch TOPIC PARTITION PROMOTED_AT SOURCE_END SUM FROM UNTIL [FROM UNTIL]...   durable before each attempt to send it
  * stored TOPIC PARTITION INDEX OFFSET                        the source has this one of the batches since the last such line
  * deleted TOPIC PARTITION OFFSET                             the copy has passed deleted records, up to this offset
+ * repeated TOPIC PARTITION FROM UNTIL                       the source has stored a batch again, at these offsets
  * group TOPIC PARTITION OFFSET NAME                          the group was set to the source's equivalent of this offset
  * </pre>
  */
@@ -135,6 +136,7 @@ final class CopyBackFile implements AutoCloseable {
             }
             case "stored" -> offsets.onStored(offsets.unconfirmed().get((int) first), Long.parseLong(words.get(4)));
             case "deleted" -> offsets.onDeleted(first);
+            case "repeated" -> offsets.onRepeated(new Range(first, Long.parseLong(words.get(4))));
             case "group" -> groups.put(new GroupOffset(words.get(4), partition), first);
             default -> throw new IllegalArgumentException(words.get(0));
         }
@@ -183,6 +185,10 @@ final class CopyBackFile implements AutoCloseable {
 
     void noteDeleted(ReturnedOffsets offsets, long belowOffset) throws IOException {
         add(Stream.of("deleted", offsets.partition.topic(), offsets.partition.number(), belowOffset));
+    }
+
+    void noteRepeated(ReturnedOffsets offsets, Range range) throws IOException {
+        add(Stream.of("repeated", offsets.partition.topic(), offsets.partition.number(), range.from(), range.until()));
     }
 
     boolean isSet(String group, Partition partition, long offset) {

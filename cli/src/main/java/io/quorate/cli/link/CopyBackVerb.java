@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
         header = "Return to Kafka: copy the records since the promotion there, and set the groups.",
         description = {
             "Stop the applications here first. Each group's offset replaces the one at the source, and a fence is lifted. If the verb is interrupted, run it again with the same file.",
-            "Offsets stay equal up to the first hole, and the verb says where that is. The exit code is 3 if the source keeps a key that was deleted here."
+            "Offsets stay equal up to the first hole, and the verb says where that is. The exit code is 3 if the source keeps a key that was deleted here, or has stored a batch twice."
         },
         defaultValueProvider = LinkVerb.LongTimeout.class)
 final class CopyBackVerb extends SourceVerb {
@@ -50,7 +50,8 @@ final class CopyBackVerb extends SourceVerb {
 
     @Option(
             names = "--accept-differences",
-            description = "Also append where somebody else has written to the source. Groups may skip those records.")
+            description =
+                    "Also append behind a repeated batch, or where somebody else has written to the source. Groups may skip those records.")
     private boolean acceptDifferences;
 
     CopyBackVerb(CliContext context) {

@@ -33,12 +33,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Without an answer, the source's log tells which batch it has stored. Several may be in question, because compaction and
  * new records change what a later attempt reads.
+ *
+ * <p>Kafka forgets a producer whose records have old timestamps. It may then store a late attempt too, and no request can rule that out.
+ * So the log is searched for such a batch wherever it has more records than expected.
  */
 final class PartitionReturn {
     private static final int MAX_BATCH_RECORDS = 10_000;
 
     /** More than Kafka's format adds to a record, or to one of its headers. */
     private static final int OVERHEAD_BYTES = 32;
+
+    /** A batch may be the beginning of a longer one. */
+    private static final Comparator<Batch> LONGEST_FIRST =
+            Comparator.comparingLong(Batch::count).reversed();
 
     private final ReturnedOffsets offsets;
     private final PartitionRecords here;
@@ -75,13 +82,12 @@ final class PartitionReturn {
         if (source.end() < sourceEnd) {
             return Optional.of("a transaction is open at the source; stop its producer, and abort it there");
         }
-        // A batch may be the beginning of a longer one.
-        List<Batch> longestFirst = offsets.unconfirmed().stream()
-                .sorted(Comparator.comparingLong(Batch::count).reversed())
-                .toList();
+        List<Batch> longestFirst =
+                offsets.unconfirmed().stream().sorted(LONGEST_FIRST).toList();
         for (Batch batch : longestFirst) {
-            OptionalLong found = find(batch);
+            OptionalLong found = find(batch, batch.sourceEnd(), sourceEnd);
             if (found.isPresent()) {
+                noteRepeats(found.getAsLong(), longestFirst.size() > 1 ? longestFirst : List.of());
                 if (found.getAsLong() != offsets.nextAtSource() && !acceptsDifferences) {
                     return Optional.of(whyNotAt(found.getAsLong()));
                 }
@@ -89,6 +95,7 @@ final class PartitionReturn {
                 break;
             }
         }
+        noteRepeats(sourceEnd, List.of());
         if (sourceEnd < offsets.nextAtSource() && offsets.stored() > 0) {
             return Optional.of(
                     "the source ends at offset " + sourceEnd + ", so it has lost records that were copied back"
@@ -99,23 +106,66 @@ final class PartitionReturn {
                 : Optional.of(whyNotAt(sourceEnd));
     }
 
-    private String whyNotAt(long offset) {
-        return offset < offsets.nextAtSource()
-                ? "the source ends at offset " + offset + ", and the promotion was at " + offsets.promotedAt
-                        + "; --accept-differences appends there, and groups may skip records that were never copied here"
-                : "somebody else has written the offsets " + offsets.nextAtSource() + " to " + (offset - 1)
-                        + " at the source; if that was this command, give its file with --progress"
-                        + "; otherwise --accept-differences appends behind them, and groups may skip them";
+    /** Searches the source from the expected end up to an offset. */
+    private void noteRepeats(long until, List<Batch> alsoRetried) throws IOException {
+        List<Batch> batches = Stream.concat(offsets.retried().stream(), alsoRetried.stream())
+                .distinct()
+                .sorted(LONGEST_FIRST)
+                .toList();
+        for (Batch batch : batches) {
+            for (Range range : unexplained(until)) {
+                OptionalLong found = find(batch, range.from(), range.until());
+                while (found.isPresent()) {
+                    Range repeat = new Range(found.getAsLong(), found.getAsLong() + batch.count());
+                    file.noteRepeated(offsets, repeat);
+                    found = find(batch, repeat.until(), range.until());
+                }
+            }
+        }
     }
 
-    /** Returns the offset at which the source has the records of a batch. */
-    private OptionalLong find(Batch batch) throws IOException {
-        long from = Math.max(batch.sourceEnd(), source.start());
+    /** The offsets at the source, from the expected end on, that are no known repeats. */
+    private List<Range> unexplained(long until) {
+        List<Range> ranges = new ArrayList<>();
+        long from = offsets.nextAtSource();
+        for (Range repeat : offsets.repeats()) {
+            ranges.add(new Range(from, Math.min(until, repeat.from())));
+            from = Math.max(from, repeat.until());
+        }
+        ranges.add(new Range(from, until));
+        return ranges.stream().filter(range -> range.from() < range.until()).toList();
+    }
+
+    /** A sentence for each batch that the source has stored again. */
+    List<String> repeats() {
+        return offsets.repeats().stream()
+                .map(range -> offsets.partition + ": the offsets " + range.from() + " to " + (range.until() - 1)
+                        + " at the source repeat records, because it has stored a batch of this command twice")
+                .toList();
+    }
+
+    private String whyNotAt(long offset) {
+        if (offset < offsets.nextAtSource()) {
+            return "the source ends at offset " + offset + ", and the promotion was at " + offsets.promotedAt
+                    + "; --accept-differences appends there, and groups may skip records that were never copied here";
+        }
+        return unexplained(offset).stream()
+                .findFirst()
+                .map(range -> "somebody else has written the offsets " + range.from() + " to " + (range.until() - 1)
+                        + " at the source; if that was this command, give its file with --progress"
+                        + "; otherwise --accept-differences appends behind them, and groups may skip them")
+                .orElse(
+                        "the source has repeated records; --accept-differences appends behind them, and groups may read them twice");
+    }
+
+    /** Returns the first offset at which the source has the records of a batch, between two offsets. */
+    private OptionalLong find(Batch batch, long lowest, long until) throws IOException {
+        long from = Math.max(lowest, source.start());
         long count = batch.count();
-        if (sourceEnd - from < count) {
+        if (until - from < count) {
             return OptionalLong.empty();
         }
-        try (Cursor cursor = source.read(from, sourceEnd)) {
+        try (Cursor cursor = source.read(from, until)) {
             Deque<Long> window = new ArrayDeque<>();
             long sum = 0;
             for (Entry record = cursor.next(); record != null; record = cursor.next()) {
@@ -166,9 +216,7 @@ final class PartitionReturn {
 
     private boolean send(List<Entry> records) throws IOException {
         Batch batch = batchOf(records);
-        if (!offsets.unconfirmed().contains(batch)) {
-            file.noteSent(offsets, batch);
-        }
+        file.noteSent(offsets, batch);
         long at = writer.append(offsets.partition, file.producer().orElseThrow(), offsets.stored(), records);
         // The answer may be about another batch of the same length.
         if (at != sourceEnd || offsets.unconfirmed().size() > 1) {

@@ -4,17 +4,22 @@ package io.quorate.cli.link;
 import io.quorate.node.links.proof.SourceReader.Partition;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Knows how far one partition is copied back, and which offsets its records have got at the source. The source leaves no holes,
  * so each hole here lowers the offsets of all later records there. Only the offsets of groups are kept, which bounds the memory.
  */
 final class ReturnedOffsets {
-    /** Offsets of this cluster that all have a record. */
+    /** Offsets that all have a record. */
     record Range(long from, long until) {}
 
     /**
@@ -32,8 +37,14 @@ final class ReturnedOffsets {
     final Partition partition;
     final long promotedAt;
 
-    /** Batches that were sent with the current sequence. The source stores at most one of them. */
+    /** One for each attempt with the current sequence. The source stores at most one of them, while it knows the producer. */
     private final List<Batch> unconfirmed = new ArrayList<>();
+
+    /** The batches of earlier sequences that took several attempts. One of these may still arrive. */
+    private final Set<Batch> retried = new LinkedHashSet<>();
+
+    /** The offsets at the source that have a batch for the second time. */
+    private final SortedSet<Range> repeats = new TreeSet<>(Comparator.comparingLong(Range::from));
 
     /** By the offset here. Those beyond {@link #next} are not known yet. */
     private final NavigableMap<Long, Long> atSource = new TreeMap<>();
@@ -59,6 +70,9 @@ final class ReturnedOffsets {
     }
 
     void onStored(Batch batch, long firstOffset) {
+        if (unconfirmed.size() > 1) {
+            retried.addAll(unconfirmed);
+        }
         unconfirmed.clear();
         if (firstOffset < nextAtSource) {
             // The source ended before the promotion's offset.
@@ -79,6 +93,19 @@ final class ReturnedOffsets {
             at = nextAtSource;
         }
         stored += batch.count();
+    }
+
+    void onRepeated(Range range) {
+        repeats.add(range);
+    }
+
+    List<Range> repeats() {
+        return List.copyOf(repeats);
+    }
+
+    /** The batches that the source may store once more, if it forgets the producer. */
+    List<Batch> retried() {
+        return List.copyOf(retried);
     }
 
     void onDeleted(long belowOffset) {

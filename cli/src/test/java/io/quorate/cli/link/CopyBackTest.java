@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
@@ -101,6 +104,69 @@ class CopyBackTest {
 
             move.check(copy, where);
         }
+    }
+
+    @Test
+    @DisplayName(
+            "names the records that a source without its producer has stored twice, also if differences are accepted")
+    void forgottenProducer() throws IOException {
+        int repeats = 0;
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Move move = new Move(seed);
+            String where = "seed " + seed;
+            move.kafka.forgetsProducers = true;
+            move.kafka.faultsLeft = move.random.nextInt(12);
+            move.work();
+
+            List<String> obstacles =
+                    move.throughKills(move.random.nextBoolean()).obstacles.lines();
+            assertFalse(obstacles.toString().contains("somebody else"), where + ": " + obstacles);
+            if (!obstacles.isEmpty()) {
+                assertSays("repeat records", obstacles);
+            }
+            move.throughKills(true);
+            move.kafka.deliverLateBatches();
+            CopyBack copy = move.throughKills(true);
+
+            List<String> repeated = new ArrayList<>();
+            for (Partition partition : PARTITIONS) {
+                Set<Long> origins = new HashSet<>();
+                move.kafka.log(partition).records.values().stream()
+                        .filter(record -> !origins.add(record.timestampMillis()))
+                        .forEach(record -> repeated.add(partition + "@" + record.offset()));
+                assertEquals(move.log(partition).records.keySet(), origins, where);
+            }
+            assertEquals(repeated, namedAsRepeated(copy.lines()), where);
+            assertEquals(repeated.isEmpty() ? ExitCode.OK : ExitCode.UNHEALTHY, copy.exitCode(), where);
+            repeats += repeated.isEmpty() ? 0 : 1;
+        }
+        assertTrue(repeats > SEEDS / 4, repeats + " seeds with a repeated batch");
+    }
+
+    private static List<String> namedAsRepeated(List<String> lines) {
+        return Pattern.compile("(orders/\\d): the offsets (\\d+) to (\\d+) at the source repeat records")
+                .matcher(lines.toString())
+                .results()
+                .flatMap(found -> LongStream.rangeClosed(Long.parseLong(found.group(2)), Long.parseLong(found.group(3)))
+                        .mapToObj(offset -> found.group(1) + "@" + offset))
+                .toList();
+    }
+
+    @Test
+    @DisplayName(
+            "still names a repeated batch after the source has deleted it, and tells it from somebody else's record")
+    void repeatedAndForeign() throws IOException {
+        Move move = new Move(0);
+        move.append(FIRST, "key", "new");
+        move.kafka.forgetsProducers = true;
+        move.kafka.delaysNextBatch = true;
+        move.kafka.appendsBeforeForeignRecord = 1;
+        move.finish(true);
+        move.kafka.deliverLateBatches();
+
+        assertEquals(List.of("orders/0@7"), namedAsRepeated(move.finish(true).lines()));
+        move.kafka.log(FIRST).records.remove(7L);
+        assertEquals(List.of("orders/0@7"), namedAsRepeated(move.finish(true).lines()));
     }
 
     @Test

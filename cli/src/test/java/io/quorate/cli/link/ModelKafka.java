@@ -88,6 +88,12 @@ final class ModelKafka implements SourceReader, SourceWriter {
     boolean isSuperUser;
     boolean mayWrite = true;
     boolean maySeeAcls = true;
+    /** Kafka does that if their timestamps are old. */
+    boolean forgetsProducers;
+
+    /** Until {@link #deliverLateBatches}. */
+    boolean delaysNextBatch;
+
     int faultsLeft;
     int appends;
     /** Negative once somebody else has written. */
@@ -98,6 +104,7 @@ final class ModelKafka implements SourceReader, SourceWriter {
     private final Random random;
     private final Map<Writer, List<Stored>> batches = new HashMap<>();
     private final List<Sent> late = new ArrayList<>();
+    private final List<Sent> delayed = new ArrayList<>();
     private long producers;
 
     ModelKafka(Random random) {
@@ -113,6 +120,8 @@ final class ModelKafka implements SourceReader, SourceWriter {
     }
 
     void deliverLateBatches() {
+        late.addAll(delayed);
+        delayed.clear();
         late.forEach(this::store);
         late.clear();
     }
@@ -132,6 +141,9 @@ final class ModelKafka implements SourceReader, SourceWriter {
     }
 
     private OptionalLong store(Sent batch) {
+        if (forgetsProducers) {
+            batches.clear();
+        }
         List<Stored> earlier = batches.computeIfAbsent(batch.writer(), any -> new ArrayList<>());
         for (Stored stored : earlier.subList(Math.max(0, earlier.size() - 5), earlier.size())) {
             if (stored.sequence() == batch.sequence()
@@ -170,6 +182,11 @@ final class ModelKafka implements SourceReader, SourceWriter {
             add(log(partition), new Entry(0, 0, UTF_8.encode("foreign"), null, List.of()));
         }
         Sent batch = new Sent(new Writer(producer, partition), sequence, records);
+        if (delaysNextBatch) {
+            delaysNextBatch = false;
+            delayed.add(batch);
+            throw new RetriableException("timed out", null);
+        }
         if (fails(3)) {
             late.add(batch);
             if (random.nextBoolean()) {
