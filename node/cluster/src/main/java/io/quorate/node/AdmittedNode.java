@@ -116,6 +116,10 @@ final class AdmittedNode {
         return metadata;
     }
 
+    boolean hasStartedWithPartition() {
+        return storage.earlier.hasPartition();
+    }
+
     /** Returns the nodes that vote in the registry's group. */
     List<NodeId> registryVoters() {
         return metadata.replica().core().membership().voters().stream()

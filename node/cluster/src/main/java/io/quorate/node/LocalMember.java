@@ -19,7 +19,6 @@ import io.quorate.node.cluster.membership.Contacts;
 import io.quorate.node.cluster.membership.FounderWatch;
 import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.MetadataLimits;
-import io.quorate.node.cluster.metadata.MetadataService;
 import io.quorate.node.cluster.metadata.Peers;
 import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.security.SecuritySetup;
@@ -60,7 +59,7 @@ final class LocalMember {
     /**
      * Reads the file of known peers. Blocks.
      *
-     * @param metadata empty until the node is admitted
+     * @param admitted empty until the node is admitted
      */
     LocalMember(
             NodeSettings settings,
@@ -68,7 +67,7 @@ final class LocalMember {
             SecuritySetup setup,
             DataDirectory directory,
             NodeWarnings warnings,
-            Supplier<Optional<MetadataService>> metadata) {
+            Supplier<Optional<AdmittedNode>> admitted) {
         this.settings = settings;
         this.seams = seams;
         this.directory = directory;
@@ -102,7 +101,9 @@ final class LocalMember {
                 records,
                 peers,
                 seams.transport(),
-                () -> metadata.get().map(found -> found.registry().nodes()).orElse(Collections.emptySortedMap()),
+                () -> admitted.get()
+                        .map(node -> node.metadata().registry().nodes())
+                        .orElse(Collections.emptySortedMap()),
                 directory.incarnation(),
                 () -> stamps.lineage().in(lives.own()));
         guard = new PeerGuard(
@@ -110,9 +111,7 @@ final class LocalMember {
                 records,
                 candidacies::founders,
                 contacts::registration,
-                () -> metadata.get()
-                        .filter(found -> awaitsRegistry(found.replica()))
-                        .isPresent(),
+                () -> admitted.get().filter(LocalMember::awaitsRegistry).isPresent(),
                 (peer, verdict) -> seams.transport().send(peer, verdict.in(lives.own())));
         trust = new MutualTrust(self, loop.clock(), guard::isStranger, peers::isUp);
     }
@@ -125,13 +124,17 @@ final class LocalMember {
         return guard.trusts(peer);
     }
 
-    private static boolean awaitsRegistry(Replica registry) {
+    /** A node may know no commit after any start. But one with a partition has applied the registry before, and has counted quorums. */
+    private static boolean awaitsRegistry(AdmittedNode node) {
+        Replica registry = node.metadata().replica();
         if (!registry.isRunning()) {
             return false;
         }
         RaftCore core = registry.core();
         return core.lastIndex() == 0
-                || (core.commitIndex() == 0 && !core.membership().isVoter(core.self()));
+                || (core.commitIndex() == 0
+                        && !core.membership().isVoter(core.self())
+                        && !node.hasStartedWithPartition());
     }
 
     Candidacy firstCandidacy() {

@@ -100,8 +100,7 @@ final class StartedNode {
         this.settings = settings;
         this.archive = archive;
         this.warnings = warnings;
-        member = new LocalMember(settings, seams, setup, directory, warnings, () -> Optional.ofNullable(admitted)
-                .map(AdmittedNode::metadata));
+        member = new LocalMember(settings, seams, setup, directory, warnings, () -> Optional.ofNullable(admitted));
         loop = member.loop;
         timers = new NodeTimers(loop);
         setAside = new SetAsideWarning(

@@ -71,7 +71,7 @@ public final class PeerGuard {
      * @param founders the configured founders; used only until this node is admitted
      * @param registrations looks up a peer in the registry
      * @param awaitsRegistry whether this node is admitted, and its replica of the registry has no entry yet, or does not vote and
-     *     knows no commit
+     *     knows no commit while this node has no partition
      */
     public PeerGuard(
             NodeId self,
@@ -237,7 +237,7 @@ public final class PeerGuard {
     }
 
     /**
-     * Whether this node has joined and has applied no entry yet. It counts no quorum, so its records are only first
+     * Whether this node has joined and still awaits the registry. It counts no quorum, so its records are only first
      * impressions. If one is of a stranger's disk, the true peer may be the leader, and the only source of the registry.
      */
     private boolean reliesOnNobody() {

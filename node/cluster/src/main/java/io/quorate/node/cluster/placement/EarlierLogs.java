@@ -67,6 +67,11 @@ public final class EarlierLogs {
         return current || found.contains(groupId);
     }
 
+    /** Whether the node has started with the log of a partition. False once the registry is current. */
+    public boolean hasPartition() {
+        return found.stream().anyMatch(groupId -> groupId != GroupName.METADATA.groupId());
+    }
+
     public boolean isRegistryCurrent() {
         return current;
     }
