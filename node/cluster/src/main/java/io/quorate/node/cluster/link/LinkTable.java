@@ -291,7 +291,13 @@ public final class LinkTable {
         }
         Set<String> names = new TreeSet<>(link.getReservedTopicsList());
         StoredLink known = links.get(link.getName());
-        StoredLink.Builder fenced = link.toBuilder();
+        // A topic that is deleted for a new copy forgets its holes, and the other cluster may never have seen them.
+        long highestOffset = names.stream()
+                .flatMap(name -> topic(name).stream())
+                .filter(StoredLinkedTopic::getForced)
+                .flatMap(topic -> topic.getEndOffsetsList().stream())
+                .reduce(known == null ? 0 : known.getHighestOffset(), Math::max);
+        StoredLink.Builder fenced = link.toBuilder().setHighestOffset(highestOffset);
         if (known != null && known.getFenced()) {
             fenced.addAllWaitingQueues(known.getWaitingQueuesList());
             names.addAll(known.getReservedTopicsList());
@@ -336,7 +342,7 @@ public final class LinkTable {
                         .clearFenced()
                         .addAllMissingTopics(missingOf(link))
                         .setStandby(resume.getStandby())
-                        .setHighestOffset(resume.getHighestOffset())
+                        .setHighestOffset(Math.max(link.getHighestOffset(), resume.getHighestOffset()))
                         .build());
         resume.getTopicsList()
                 .forEach(topic -> attach(topic.toBuilder()
@@ -454,6 +460,15 @@ public final class LinkTable {
         return link.getWaitingQueuesList().stream()
                 .filter(queue -> queue.getTopic().equals(name))
                 .toList();
+    }
+
+    /** After a recovery or a restore, a copy may lack records and offsets that it had. */
+    public void onBreak() {
+        topics.replaceAll((name, topic) -> afterBreak(topic));
+    }
+
+    public static StoredLinkedTopic afterBreak(StoredLinkedTopic topic) {
+        return isCopied(topic) ? topic.toBuilder().clearCopiedUntilMs().build() : topic;
     }
 
     public void replaceAll(List<StoredLink> allLinks, List<StoredLinkedTopic> allTopics) {

@@ -282,6 +282,7 @@ public final class MetadataStateMachine implements StateMachine {
     public void apply(LogEntry entry) {
         if (Breaks.lieBetween(appliedTerm, entry.term())) {
             setArchive(withoutFolder(archive));
+            links.onBreak();
         }
         appliedTerm = entry.term();
         if (entry.type() == EntryType.COMMAND) {
@@ -360,7 +361,9 @@ public final class MetadataStateMachine implements StateMachine {
                 links.all().stream()
                         .map(link -> StandbyRule.restored(link, users.links))
                         .toList(),
-                links.topicsNamed(names::contains));
+                links.topicsNamed(names::contains).stream()
+                        .map(LinkTable::afterBreak)
+                        .toList());
     }
 
     @Override
@@ -547,6 +550,7 @@ public final class MetadataStateMachine implements StateMachine {
 
     private Outcome recover(Change.Recover recover) {
         nextGroupId = Math.max(nextGroupId, recover.nextGroupId());
+        links.onBreak();
         recover.members().forEach(nodes::recover);
         Map<Long, NodeId> sources = new TreeMap<>();
         recover.partitions().forEach(restart -> sources.put(restart.groupId(), restart.source()));

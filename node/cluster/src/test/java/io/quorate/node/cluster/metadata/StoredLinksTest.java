@@ -130,6 +130,22 @@ class StoredLinksTest {
     }
 
     @Test
+    @DisplayName("forget until when a topic is copied at a break, which may have lost some of its records")
+    void afterBreak() {
+        MetadataStateMachine registry = withStandby();
+        registry.links()
+                .attach(StoredLinkedTopic.newBuilder()
+                        .setTopic("t")
+                        .setLink("l")
+                        .setCopiedUntilMs(5)
+                        .build());
+
+        RegistryEntries.apply(registry, new Change.Recover(9, List.of(), List.of()));
+
+        assertEquals(0, registry.links().topic("t").orElseThrow().getCopiedUntilMs());
+    }
+
+    @Test
     @DisplayName("keep the bytes of their changes")
     void changes() throws InvalidProtocolBufferException {
         StoredLink link = StoredLink.newBuilder().setName("l").build();

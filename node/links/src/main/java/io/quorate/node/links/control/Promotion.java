@@ -258,8 +258,8 @@ final class Promotion {
             return copy.trouble().filter(any -> !request.getAcceptDifferences());
         }
         if (!request.getBeforeFence()
-                && ends.filter(known ->
-                                copy.hasReached(source, known.highWatermark()) && copy.nextOffset() == known.highWatermark())
+                && ends.filter(known -> copy.hasReached(source, known.highWatermark())
+                                && copy.nextOffset() == known.highWatermark())
                         .isEmpty()) {
             return copy.trouble().or(() -> Optional.of("the copy has not reached the end of the source yet"));
         }

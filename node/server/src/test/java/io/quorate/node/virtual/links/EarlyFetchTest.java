@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import io.quorate.node.links.source.ModelSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,9 +8,10 @@ import io.quorate.node.api.ClusterView.ReplicaRole;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.links.source.ModelSource;
+import io.quorate.node.links.source.ModelSource.Kind;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
-import io.quorate.node.links.source.ModelSource.Kind;
 import io.quorate.raft.RaftConfig;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.virtual.links;
 
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static io.quorate.node.virtual.links.TwoRegions.ORDERS;
 import static io.quorate.node.virtual.links.TwoRegions.TABLE;
 import static io.quorate.node.virtual.links.TwoRegions.append;
 import static io.quorate.node.virtual.links.TwoRegions.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterView;
@@ -294,7 +294,9 @@ class ReversalTest {
     }
 
     private static ClusterView.PartitionView viewOf(LinkedCluster side, TopicPartition partition) {
-        return VirtualCluster.valueOf(side.cluster.metadataLeader().api().topic(partition.topic())).partitions().get(partition.partition());
+        return VirtualCluster.valueOf(side.cluster.metadataLeader().api().topic(partition.topic()))
+                .partitions()
+                .get(partition.partition());
     }
 
     private static String warningsOf(LinkedCluster side) {
@@ -517,6 +519,23 @@ class ReversalTest {
 
         assertEquals(1 + BILLION, append(west, ORDERS, "west"));
         assertEquals(1 + 2 * BILLION, append(east, ORDERS, "east"));
+    }
+
+    @Test
+    @DisplayName("leaves a standby that knows its own hole in a topic that it copies anew")
+    void forcedTwice() {
+        fenceEast();
+        regions.isCut = true;
+        west.promote(request -> request.setForce(true));
+        east.promote(request -> request.setForce(true));
+        long offset = append(east, ORDERS, "first");
+        regions.isCut = false;
+        regions.reverse(west).finish();
+        regions.awaitCopied(east);
+
+        east.promote(request -> request.setForce(true));
+
+        assertTrue(append(east, ORDERS, "second") >= offset + BILLION);
     }
 
     @Test
