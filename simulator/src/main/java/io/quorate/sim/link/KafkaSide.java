@@ -52,6 +52,7 @@ final class KafkaSide {
     /** The rest of the application's transaction. */
     private final List<Runnable> markers = new ArrayList<>();
 
+    private boolean doFetchesHang;
     private boolean isStopped;
     private boolean isSettled;
     private long position;
@@ -61,6 +62,7 @@ final class KafkaSide {
         this.cluster = cluster;
         prng = cluster.prng;
         source = new ModelSource(cluster::wallMillis, prng.split());
+        source.deliverFetch = this::deliver;
         source.batchRecords = cluster.any(List.of(1, 3, 20));
         source.fetchBytes = cluster.any(List.of(1_500, 4_000, 1 << 20));
         tombstoneMillis = cluster.any(List.of(1_500, 3_000, 86_400_000));
@@ -280,12 +282,20 @@ final class KafkaSide {
     /** Holds back the answers to the fetches of the next moments, as a broker that freezes does. */
     void hangFetches() {
         note("fetches hang");
-        source.deliverFetch = hanging::add;
+        doFetchesHang = true;
+    }
+
+    private void deliver(Runnable answer) {
+        if (doFetchesHang) {
+            hanging.add(answer);
+        } else {
+            answer.run();
+        }
     }
 
     /** Answers new fetches again, while the earlier ones still hang. */
     void answerNewFetches() {
-        source.deliverFetch = Runnable::run;
+        doFetchesHang = false;
     }
 
     /** The source goes on at once, so that its end may not betray the loss. */

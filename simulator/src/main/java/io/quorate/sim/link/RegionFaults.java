@@ -125,8 +125,10 @@ final class RegionFaults {
     }
 
     private void deafen(UncheckedNode node, long groupId) {
-        cluster.note(node.id(), "! gets no news of g" + groupId);
-        cluster.network.echo(node.id(), groupId, 500 + cluster.prng.nextInt(1_000));
+        if (node.isUp()) {
+            cluster.note(node.id(), "! gets no news of g" + groupId);
+            cluster.network.echo(node.id(), groupId, 500 + cluster.prng.nextInt(1_000));
+        }
     }
 
     /** Leaves room on the disks, for the commands that work on them. */

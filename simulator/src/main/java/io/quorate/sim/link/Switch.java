@@ -406,6 +406,10 @@ final class Switch {
     }
 
     private void finish() {
+        for (Region region : regions) {
+            awaitTurn(region, creation(true));
+            awaitTurn(region, Region.promotion(PromoteLinkRequest.newBuilder().setForce(true).setDryRun(true)));
+        }
         List<Region> writers = new ArrayList<>();
         regions.get(0)
                 .await(
@@ -422,6 +426,14 @@ final class Switch {
         } else {
             checkWithStandby(writers.get(0));
         }
+    }
+
+    /** The request of an interrupted command may still be under way. A dry run that would disturb it is refused until its end. */
+    private static <T> void awaitTurn(Region region, Region.Request<T> dryRun) {
+        region.await(() -> "the end of earlier commands", () -> {
+            Result<T> result = region.call(region.cluster.up(), dryRun);
+            return !result.isRefusedAs(Reason.OVERLOADED) && !result.isRefusedAs(Reason.NO_LEADER);
+        });
     }
 
     /** Begins a reversal unless one cluster follows the other, or the operator has deleted the link that it needs. */
