@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
         header = "Return to Kafka: copy the records since the promotion there, and set the groups.",
         description = {
             "Stop the applications here first. Each group's offset replaces the one at the source, and a fence is lifted. If the verb is interrupted, run it again with the same file.",
-            "Offsets stay equal up to the first hole, and the verb says where that is. The exit code is 3 if the source keeps a key that was deleted here."
+            "Offsets stay equal up to the first hole, and the verb says where that is. The exit code is 3 if the source keeps a key that was deleted here, or has stored a batch twice."
         },
         defaultValueProvider = LinkVerb.LongTimeout.class)
 final class CopyBackVerb extends SourceVerb {
@@ -50,7 +50,8 @@ final class CopyBackVerb extends SourceVerb {
 
     @Option(
             names = "--accept-differences",
-            description = "Also append where somebody else has written to the source. Groups may skip those records.")
+            description =
+                    "Also append behind a repeated batch, or where somebody else has written to the source. Groups may skip those records.")
     private boolean acceptDifferences;
 
     CopyBackVerb(CliContext context) {
@@ -105,7 +106,7 @@ final class CopyBackVerb extends SourceVerb {
     }
 
     private int run(CopyBack copy) {
-        boolean isDone;
+        boolean isDone = false;
         try {
             isDone = withProgress(copy::progress, copy::run);
         } catch (SourceWriter.DeniedException e) {
@@ -117,6 +118,10 @@ final class CopyBackVerb extends SourceVerb {
             throw new CliException(ExitCode.FAILED, "NOT_COPIED", CliException.describe(e), AGAIN, e);
         } catch (QuorateException e) {
             throw CliException.of(e).withAdvice(AGAIN);
+        } finally {
+            if (!isDone) {
+                copy.fenceLines().forEach(terminal()::error);
+            }
         }
         if (!isDone) {
             (output.isJson()

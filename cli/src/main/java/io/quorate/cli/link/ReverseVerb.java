@@ -14,6 +14,7 @@ import io.quorate.cli.output.TextOutput;
 import io.quorate.cli.token.SavedLogin;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.link.LinkInfo;
 import io.quorate.client.link.Reversal;
 import io.quorate.client.link.ReversalStatus;
@@ -22,9 +23,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -80,6 +83,9 @@ final class ReverseVerb extends ClientVerb {
     private final TextOutput output = new TextOutput();
 
     private final List<Uncopied> kept = new ArrayList<>();
+    /** These are saved, and the operator has agreed to their deletion. */
+    private final Set<Uncopied> confirmed = new HashSet<>();
+
     private final List<Map<String, Object>> saved = new ArrayList<>();
 
     ReverseVerb(CliContext context) {
@@ -98,16 +104,23 @@ final class ReverseVerb extends ClientVerb {
         try (QuorateClient here = connect(requestTimeout);
                 QuorateClient source = QuorateClient.connect(sourceConfig().withRequestTimeout(requestTimeout))) {
             if (isFinished(here, source)) {
-                // A repeated command cannot be told from one on the wrong side.
-                terminal()
-                        .error("warning: nothing was changed, because link " + link
-                                + " of the other cluster copies this"
-                                + " one already; to switch, run the command at that cluster");
-                return report(new ReversalStatus(List.of(), List.of(), true));
+                // A repeated command cannot be told from one on the wrong side, whose script must not go on.
+                throw CliException.precondition(
+                        "NOTHING_TO_REVERSE",
+                        "this cluster takes the writes already, and link " + link
+                                + " of the other cluster copies them; nothing was changed",
+                        "an earlier run may have finished the reversal; to move the writes to the other cluster,"
+                                + " run the command for that one");
             }
             Reversal reversal = Reversal.DEFAULT.withDifferencesAccepted(acceptDifferences);
-            ReversalStatus preview = here.links().previewReverse(link, source.links(), reversal);
-            if (dryRun) {
+            // Producers wait from the fence on, so all else must be ready first.
+            ReversalStatus preview = new Attempts(terminal(), dryRun ? Duration.ZERO : timeout())
+                    .repeat(
+                            () -> here.links().previewReverse(link, source.links(), reversal),
+                            last -> last.obstacles().isEmpty(),
+                            ReversalStatus::obstacles,
+                            "this run has changed nothing");
+            if (dryRun || !preview.obstacles().isEmpty()) {
                 return report(preview);
             }
             LinkInfo info = here.links().describe(link);
@@ -115,9 +128,11 @@ final class ReverseVerb extends ClientVerb {
                     terminal(),
                     preview.done()
                             ? List.of()
-                            : List.of("this ends the writes to "
-                                    + Confirmation.count(info.topics().size(), "topic") + " of cluster "
-                                    + TextBytes.escaped(info.sourceClusterId()) + "; its applications must move here"));
+                            : List.of(
+                                    "this ends the writes to "
+                                            + Confirmation.count(info.topics().size(), "topic") + " of cluster "
+                                            + TextBytes.escaped(info.sourceClusterId())
+                                            + ", and aborts the transactions that stay open there; its applications must move here"));
             return report(reverse(here, source, reversal));
         }
     }
@@ -143,25 +158,40 @@ final class ReverseVerb extends ClientVerb {
         }
     }
 
-    /** The last step deletes the link here. */
+    /**
+     * The last step deletes the link here.
+     *
+     * @throws CliException if somebody has deleted it before that step
+     */
     private boolean isFinished(QuorateClient here, QuorateClient source) {
         if (here.links().list().stream().anyMatch(found -> found.name().equals(link))) {
             return false;
         }
         String own = here.admin().describeCluster().clusterId();
-        return source.links().list().stream()
-                        .anyMatch(found -> found.name().equals(link)
-                                && found.sourceClusterId().equals(own))
-                && source.links().describe(link).topics().stream()
-                        .noneMatch(topic -> topic.state() == LinkInfo.State.FENCED || Verification.isPromoted(topic));
+        if (source.links().list().stream()
+                .noneMatch(found ->
+                        found.name().equals(link) && found.sourceClusterId().equals(own))) {
+            return false;
+        }
+        List<LinkInfo.Topic> topics = source.links().describe(link).topics();
+        if (topics.stream().anyMatch(topic -> topic.state() == LinkInfo.State.FENCED)) {
+            throw CliException.precondition(
+                    "LINK_DELETED",
+                    "link " + link + " was deleted here before its reversal was finished, so the source stays fenced",
+                    "applications can write here. To let the source follow, first save the records that only it has."
+                            + " Then delete the fenced topics, their groups and the link there, and create that link anew."
+                            + " A forced promotion there also ends the fence, but then both clusters take writes");
+        }
+        return topics.stream().noneMatch(Verification::isPromoted);
     }
 
     private ReversalStatus reverse(QuorateClient here, QuorateClient source, Reversal reversal) {
+        OpenTransactions transactions = new OpenTransactions(source, link, terminal());
         while (true) {
             // The time of a save, and of the question after it, does not count.
             ReversalStatus status = new Attempts(terminal(), timeout())
                     .repeat(
-                            () -> here.links().reverse(link, source.links(), reversal.withKept(kept)),
+                            () -> step(here, source, reversal.withKept(kept), transactions),
                             last -> last.done() || !last.uncopied().isEmpty(),
                             ReversalStatus::obstacles,
                             AGAIN);
@@ -172,27 +202,53 @@ final class ReverseVerb extends ClientVerb {
         }
     }
 
-    /** Saves all topics before it deletes any. */
+    private ReversalStatus step(
+            QuorateClient here, QuorateClient source, Reversal reversal, OpenTransactions transactions) {
+        ReversalStatus status;
+        try {
+            status = here.links().reverse(link, source.links(), reversal);
+        } catch (QuorateException e) {
+            // The answer to the last step may have been lost.
+            if (e.reason().equals("UNKNOWN_LINK") && isFinished(here, source)) {
+                return new ReversalStatus(List.of(), List.of(), true);
+            }
+            throw e;
+        }
+        if (!status.obstacles().isEmpty()) {
+            transactions.abortStuck();
+        }
+        return status;
+    }
+
+    /**
+     * Saves all topics before it deletes any. A save and a question take time, in which a cluster may fail or the fence may end. So
+     * a topic is deleted only when the next answer has it unchanged.
+     */
     private void settle(List<Uncopied> topics, QuorateClient here, QuorateClient source) {
+        if (confirmed.containsAll(topics)) {
+            topics.forEach(topic -> source.admin().deleteTopic(topic.name()));
+            return;
+        }
         UncopiedRecords records =
                 new UncopiedRecords(source, here, context.workingDirectory().resolve(directory), timeout());
-        List<String> dropped = new ArrayList<>();
+        List<Uncopied> dropped = new ArrayList<>();
         for (Uncopied topic : topics) {
             boolean isKept = keep && topic.mayStay();
             long count = save(records, topic, isKept);
             if (isKept || (count == 0 && topic.mayStay())) {
                 kept.add(topic);
             } else {
-                dropped.add(topic.name());
+                dropped.add(topic);
             }
         }
         confirmation.require(
                 terminal(),
                 dropped.stream()
-                        .map(topic -> "this deletes the topic " + TextBytes.escaped(topic)
-                                + " at the fenced source, which then copies it anew")
+                        .map(
+                                topic -> "this deletes the topic " + TextBytes.escaped(topic.name())
+                                        + " at the fenced source, which then copies it anew, with default replication and tiering")
                         .toList());
-        dropped.forEach(source.admin()::deleteTopic);
+        confirmed.addAll(dropped);
     }
 
     private long save(UncopiedRecords records, Uncopied topic, boolean isKept) {

@@ -156,7 +156,16 @@ public final class LinkCalls implements Links {
         ReverseLinkResponse status = other.withSource(
                 "reversal of link '" + link + "'", LinkServiceGrpc.getReverseLinkMethod(), request, !dryRun);
         List<String> obstacles = status.getObstaclesList();
-        if (status.getDone() && !dryRun) {
+        if (dryRun && !described.getPromoted()) {
+            PromoteLinkRequest preview = PromoteLinkRequest.newBuilder()
+                    .setLink(link)
+                    .setAcceptDifferences(reversal.differencesAccepted())
+                    .setDryRun(true)
+                    .setBeforeFence(true)
+                    .build();
+            obstacles = Stream.concat(obstacles.stream(), promote(preview).getObstaclesList().stream())
+                    .toList();
+        } else if (status.getDone() && !dryRun) {
             delete(link);
         } else if (status.getFenced() && !described.getPromoted()) {
             PromoteLinkRequest.Builder promotion = PromoteLinkRequest.newBuilder()
@@ -176,12 +185,13 @@ public final class LinkCalls implements Links {
 
     private static ReversalStatus.Uncopied uncopied(UncopiedTopic topic) {
         return new ReversalStatus.Uncopied(
-                topic.getName(),
-                topic.getGroupId(),
-                topic.getMayStay(),
-                topic.getPartitionsList().stream()
-                        .map(range -> new ReversalStatus.Range(range.getFromOffset(), range.getNextOffset()))
-                        .toList());
+                topic.getName(), topic.getGroupId(), topic.getMayStay(), ranges(topic.getPartitionsList()));
+    }
+
+    private static List<ReversalStatus.Range> ranges(List<UncopiedTopic.Range> ranges) {
+        return ranges.stream()
+                .map(range -> new ReversalStatus.Range(range.getFromOffset(), range.getNextOffset()))
+                .toList();
     }
 
     private static UncopiedTopic message(ReversalStatus.Uncopied topic) {
@@ -243,7 +253,8 @@ public final class LinkCalls implements Links {
                                 ends.getNextOffset(),
                                 ends.getSourceNextOffset() < 0
                                         ? OptionalLong.empty()
-                                        : OptionalLong.of(ends.getSourceNextOffset())))
+                                        : OptionalLong.of(ends.getSourceNextOffset()),
+                                ranges(ends.getKeptList())))
                         .toList());
     }
 }

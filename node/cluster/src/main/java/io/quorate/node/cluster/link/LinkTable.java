@@ -5,12 +5,14 @@ import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.internal.v1.WaitingQueue;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.UnreadableLogException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,6 +37,9 @@ import java.util.stream.Collectors;
 public final class LinkTable {
     /** Each link has a thread and its connections on every node. */
     public static final int MAX_LINKS = 16;
+
+    /** A link names this many of its missing topics. */
+    public static final int MAX_MISSING = 10;
 
     private static final long RETRY_MILLIS = 500;
 
@@ -78,6 +83,17 @@ public final class LinkTable {
 
     public Optional<StoredLinkedTopic> topic(String name) {
         return Optional.ofNullable(topics.get(name));
+    }
+
+    /** The group ids that a partition has in other clusters. */
+    public List<Long> partnersOf(String topic, int partition, long ownGroupId) {
+        StoredLinkedTopic linked = topics.get(topic);
+        return linked == null
+                ? List.of()
+                : new TopicOfLink(linked)
+                        .partnersOf(partition).stream()
+                                .filter(id -> id != ownGroupId)
+                                .toList();
     }
 
     /** Whether the link still fetches the topic. */
@@ -145,6 +161,7 @@ public final class LinkTable {
                         command.getAdvance().getPromotedLink());
             case FENCE -> fence(command.getFence());
             case RESUME -> resume(command.getResume());
+            case MISSING -> noteMissing(command.getMissing());
             case CHANGE_NOT_SET ->
                 throw new UnreadableLogException(
                         "a change of links that this release does not know; a newer one wrote it");
@@ -174,6 +191,9 @@ public final class LinkTable {
                 .clearPromoted()
                 .clearReservedTopics()
                 .clearHighestOffset()
+                .clearMissingTopics()
+                .clearCopiedRevision()
+                .clearWaitingQueues()
                 .build();
     }
 
@@ -185,6 +205,33 @@ public final class LinkTable {
         return refusal;
     }
 
+    private Optional<Refusal> noteMissing(ChangeLinksCommand.Missing missing) {
+        links.computeIfPresent(missing.getLink(), (name, link) -> link.toBuilder()
+                .clearMissingTopics()
+                .addAllMissingTopics(missing.getTopicsList())
+                .build());
+        return Optional.empty();
+    }
+
+    public void noteCopiedRevision(String link, long revision) {
+        links.computeIfPresent(
+                link,
+                (name, known) -> known.toBuilder().setCopiedRevision(revision).build());
+    }
+
+    /** Returns the topics that the link could not create, and those that a reversal has deleted for a new copy. */
+    public List<String> missingOf(StoredLink link) {
+        return (link.getFenced() ? link.getReservedTopicsList() : link.getMissingTopicsList())
+                .stream()
+                        .filter(name -> !link.getPromoted()
+                                && !link.getFinishedTopicsList().contains(name))
+                        .filter(name -> topic(name)
+                                .filter(found -> found.getLink().equals(link.getName()))
+                                .isEmpty())
+                        .limit(MAX_MISSING)
+                        .toList();
+    }
+
     private Optional<Refusal> delete(String name) {
         if (find(name) instanceof Result.Refused<StoredLink> unknown) {
             return Optional.of(unknown.refusal());
@@ -193,10 +240,14 @@ public final class LinkTable {
                 .map(StoredLinkedTopic::getTopic)
                 .filter(this::isLinked)
                 .toList();
-        if (!unfinished.isEmpty()) {
+        if (!unfinished.isEmpty() && Objects.requireNonNull(links.get(name)).getFenced()) {
             return refused(
-                    "link \"" + name + "\" has " + unfinished.size() + " topics that are not promoted, such as \""
-                            + unfinished.get(0) + "\"; promote them, or delete the link together with these copies");
+                    "a reversal has fenced the topics of link \"" + name + "\", which may have records that no other"
+                            + " cluster has; finish the reversal, or force the promotion here if the other cluster is lost");
+        }
+        if (!unfinished.isEmpty()) {
+            return refused("link \"" + name + "\" has topics that are not promoted, such as \"" + unfinished.get(0)
+                    + "\"; promote them, or delete these copies and then the link, before it copies them anew");
         }
         remove(name);
         return Optional.empty();
@@ -240,17 +291,22 @@ public final class LinkTable {
         }
         Set<String> names = new TreeSet<>(link.getReservedTopicsList());
         StoredLink known = links.get(link.getName());
+        // A topic that is deleted for a new copy forgets its holes, and the other cluster may never have seen them.
+        long highestOffset = names.stream()
+                .flatMap(name -> topic(name).stream())
+                .filter(StoredLinkedTopic::getForced)
+                .flatMap(topic -> topic.getEndOffsetsList().stream())
+                .reduce(known == null ? 0 : known.getHighestOffset(), Math::max);
+        StoredLink.Builder fenced = link.toBuilder().setHighestOffset(highestOffset);
         if (known != null && known.getFenced()) {
+            fenced.addAllWaitingQueues(known.getWaitingQueuesList());
             names.addAll(known.getReservedTopicsList());
         } else if (known != null) {
             remove(link.getName());
         }
         links.put(
                 link.getName(),
-                link.toBuilder()
-                        .clearReservedTopics()
-                        .addAllReservedTopics(names)
-                        .build());
+                fenced.clearReservedTopics().addAllReservedTopics(names).build());
         for (String name : names) {
             List<Long> ids = groupIds.apply(name);
             if (!ids.isEmpty() && !isLinked(name)) {
@@ -259,6 +315,9 @@ public final class LinkTable {
                         .setLink(link.getName())
                         .setGroupId(ids.get(0))
                         .setStage(Stage.STAGE_COPYING)
+                        .addAllPartners(topic(name)
+                                .map(StoredLinkedTopic::getPartnersList)
+                                .orElse(List.of()))
                         .setAttachments(topic(name)
                                         .map(StoredLinkedTopic::getAttachments)
                                         .orElse(0L)
@@ -281,8 +340,9 @@ public final class LinkTable {
                 link.getName(),
                 link.toBuilder()
                         .clearFenced()
+                        .addAllMissingTopics(missingOf(link))
                         .setStandby(resume.getStandby())
-                        .setHighestOffset(resume.getHighestOffset())
+                        .setHighestOffset(Math.max(link.getHighestOffset(), resume.getHighestOffset()))
                         .build());
         resume.getTopicsList()
                 .forEach(topic -> attach(topic.toBuilder()
@@ -333,6 +393,8 @@ public final class LinkTable {
         }
         return next.toBuilder()
                 .setStageValue(Math.max(known.getStageValue(), next.getStageValue()))
+                .clearPartners()
+                .addAllPartners(known.getPartnersList())
                 .setCopiedUntilMs(Math.max(known.getCopiedUntilMs(), next.getCopiedUntilMs()))
                 .setCompleteMs(Math.max(known.getCompleteMs(), next.getCompleteMs()))
                 .setMayLackTombstones(known.getMayLackTombstones() || next.getMayLackTombstones())
@@ -363,14 +425,50 @@ public final class LinkTable {
         topics.put(topic.getTopic(), topic);
     }
 
-    /** The link copies a deleted topic anew, unless that was promoted. */
-    public void onTopicDeleted(String name) {
+    /**
+     * The link copies a deleted topic anew, unless that was promoted.
+     *
+     * @param queues those of the topic. A fenced link remembers them, because its reversal deletes a topic only to replace it
+     */
+    public void onTopicDeleted(String name, List<WaitingQueue> queues) {
         StoredLinkedTopic deleted = topics.remove(name);
         if (deleted != null && !isCopied(deleted)) {
             links.computeIfPresent(
                     deleted.getLink(),
                     (key, link) -> link.toBuilder().addFinishedTopics(name).build());
+        } else if (deleted != null) {
+            links.computeIfPresent(
+                    deleted.getLink(),
+                    (key, link) -> link.getFenced()
+                            ? link.toBuilder().addAllWaitingQueues(queues).build()
+                            : link);
         }
+    }
+
+    /** Returns the queues that wait for a topic which its link has just created, and forgets them. */
+    public List<WaitingQueue> takeWaitingQueues(String name) {
+        StoredLink link =
+                Objects.requireNonNull(links.get(topic(name).orElseThrow().getLink()));
+        List<WaitingQueue> others = new ArrayList<>(link.getWaitingQueuesList());
+        others.removeIf(queue -> queue.getTopic().equals(name));
+        links.put(
+                link.getName(),
+                link.toBuilder()
+                        .clearWaitingQueues()
+                        .addAllWaitingQueues(others)
+                        .build());
+        return link.getWaitingQueuesList().stream()
+                .filter(queue -> queue.getTopic().equals(name))
+                .toList();
+    }
+
+    /** After a recovery or a restore, a copy may lack records and offsets that it had. */
+    public void onBreak() {
+        topics.replaceAll((name, topic) -> afterBreak(topic));
+    }
+
+    public static StoredLinkedTopic afterBreak(StoredLinkedTopic topic) {
+        return isCopied(topic) ? topic.toBuilder().clearCopiedUntilMs().build() : topic;
     }
 
     public void replaceAll(List<StoredLink> allLinks, List<StoredLinkedTopic> allTopics) {

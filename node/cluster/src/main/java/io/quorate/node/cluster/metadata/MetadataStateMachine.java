@@ -43,6 +43,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 
 /**
  * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
@@ -281,6 +282,7 @@ public final class MetadataStateMachine implements StateMachine {
     public void apply(LogEntry entry) {
         if (Breaks.lieBetween(appliedTerm, entry.term())) {
             setArchive(withoutFolder(archive));
+            links.onBreak();
         }
         appliedTerm = entry.term();
         if (entry.type() == EntryType.COMMAND) {
@@ -356,8 +358,12 @@ public final class MetadataStateMachine implements StateMachine {
                 queues.all().stream()
                         .map(queue -> queue.keeping(names::contains))
                         .toList(),
-                links.all(),
-                links.topicsNamed(names::contains));
+                links.all().stream()
+                        .map(link -> StandbyRule.restored(link, users.links))
+                        .toList(),
+                links.topicsNamed(names::contains).stream()
+                        .map(LinkTable::afterBreak)
+                        .toList());
     }
 
     @Override
@@ -419,7 +425,7 @@ public final class MetadataStateMachine implements StateMachine {
             }
             case CREATE_TOPIC -> topicRules.create((Change.CreateTopic) change, List.of());
             case RESTORE_TOPIC -> topicRules.restoreTopic((Change.RestoreTopic) change);
-            case ALTER_TOPIC -> topicRules.alter((Change.AlterTopic) change, false);
+            case ALTER_TOPIC -> topicRules.alter((Change.AlterTopic) change, Optional.empty());
             case LINK_TOPIC -> topicRules.linkTopic((Change.LinkTopic) change);
             case LINKS -> changeLinks(((Change.Links) change).change());
             case DELETE_TOPIC -> topicRules.delete((Change.DeleteTopic) change);
@@ -507,7 +513,8 @@ public final class MetadataStateMachine implements StateMachine {
         Optional<String> copier = StandbyRule.copier(links);
         Outcome outcome = topicRules.changeLinks(change);
         if (!StandbyRule.copier(links).equals(copier)) {
-            access.forgetSource();
+            long revision = access.forgetSource().revision();
+            copier.ifPresent(link -> links.noteCopiedRevision(link, revision));
         }
         return outcome;
     }
@@ -543,6 +550,7 @@ public final class MetadataStateMachine implements StateMachine {
 
     private Outcome recover(Change.Recover recover) {
         nextGroupId = Math.max(nextGroupId, recover.nextGroupId());
+        links.onBreak();
         recover.members().forEach(nodes::recover);
         Map<Long, NodeId> sources = new TreeMap<>();
         recover.partitions().forEach(restart -> sources.put(restart.groupId(), restart.source()));
@@ -569,7 +577,7 @@ public final class MetadataStateMachine implements StateMachine {
     Outcome remove(TopicState topic) {
         topics.remove(topic.name());
         restores.remove(topic.name());
-        links.onTopicDeleted(topic.name());
+        links.onTopicDeleted(topic.name(), queues.waitingFor(topic.name()));
         queues.onTopicDeleted(topic.name());
         index.remove(topic);
         onlyCopies.clear();
@@ -577,10 +585,17 @@ public final class MetadataStateMachine implements StateMachine {
         return new Outcome.TopicDeleted(topic);
     }
 
-    /** Returns new partitions with these replicas, and uses up a group id for each. */
-    List<TopicState.PartitionState> withGroups(List<List<NodeId>> placements) {
+    /**
+     * Returns new partitions with these replicas, and uses up a group id for each.
+     *
+     * @param avoided by the place in the list: the ids that a partition must not get
+     */
+    List<TopicState.PartitionState> withGroups(List<List<NodeId>> placements, IntFunction<List<Long>> avoided) {
         List<TopicState.PartitionState> created = new ArrayList<>(placements.size());
         for (List<NodeId> replicas : placements) {
+            while (avoided.apply(created.size()).contains(nextGroupId)) {
+                nextGroupId++;
+            }
             created.add(new TopicState.PartitionState(nextGroupId++, replicas));
         }
         return created;

@@ -11,6 +11,7 @@ import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.UncopiedTopic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ final class LinkStatus {
 
     private Optional<SourceState> source = Optional.empty();
     private Optional<String> sourceTrouble = Optional.empty();
+    private Optional<String> syncTrouble = Optional.empty();
     private List<String> problems = List.of();
     private List<String> groupTroubles = List.of();
     private List<String> awaited = List.of();
@@ -49,7 +51,9 @@ final class LinkStatus {
     /** By group id: since when a partition's leader has not reported. */
     private Map<Long, Long> silentSinceMillis = Map.of();
 
-    private int groups;
+    /** Negative until a round has read them. */
+    private int groups = -1;
+
     private long untilMillis;
 
     /** The group ids of partition 0 of the topics for which {@link #untilMillis} holds. */
@@ -125,8 +129,9 @@ final class LinkStatus {
     }
 
     void onSynced(Result<Map<String, String>> result) {
+        syncTrouble = Optional.empty();
         result.ifOkOrElse(
-                left -> problems = List.copyOf(left.values()), refusal -> problems = List.of(refusal.message()));
+                left -> problems = List.copyOf(left.values()), refusal -> syncTrouble = Optional.of(refusal.message()));
     }
 
     void onCopies(Copies reported, List<StoredLinkedTopic> copied) {
@@ -203,6 +208,11 @@ final class LinkStatus {
             troubles.add("a reversal has fenced the topics; repeat its command to finish it");
         }
         sourceTrouble.ifPresent(troubles::add);
+        syncTrouble.ifPresent(troubles::add);
+        List<String> missing = node.registry().links().missingOf(link);
+        if (problems.isEmpty() && !missing.isEmpty()) {
+            troubles.add("these topics of the source are not created here: " + String.join(", ", missing));
+        }
         Stream.of(problems, groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
         List<StoredLinkedTopic> copied =
                 topics.stream().filter(LinkTable::isCopied).toList();
@@ -216,12 +226,27 @@ final class LinkStatus {
                 .setClusterId(node.settings().clusterId())
                 .setPromoted(link.getPromoted())
                 .setFenced(link.getFenced())
-                .setCopiedUntilMs(untilMillis)
+                .addAllMissingTopics(missing)
+                .setCopiedRevision(link.getCopiedRevision())
+                .setCopiedUntilMs(copiedUntil(topics, copied))
                 .setOffsetsBehind(behind)
                 .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)
                 .setGroups(groups);
         topics.forEach(topic -> description.addTopics(describe(topic, link.getFenced(), troubles)));
         return description.addAllTroubles(troubles.toList()).build();
+    }
+
+    /** The registry's times count before this leader's first round, and when the rounds copy nothing any more. */
+    private long copiedUntil(List<StoredLinkedTopic> topics, List<StoredLinkedTopic> copied) {
+        boolean isOver = copied.isEmpty() && !topics.isEmpty();
+        if (untilMillis > 0 && !isOver) {
+            return untilMillis;
+        }
+        return topics.stream()
+                .filter(topic -> isOver || topic.getStage() == Stage.STAGE_FOLLOWING)
+                .mapToLong(StoredLinkedTopic::getCopiedUntilMs)
+                .min()
+                .orElse(0);
     }
 
     private LinkedTopic describe(StoredLinkedTopic topic, boolean isFenced, Sentences troubles) {
@@ -233,9 +258,12 @@ final class LinkStatus {
             long sourceEnd =
                     endsOf(copy).filter(any -> isKnown).map(Ends::highWatermark).orElse(-1L);
             int number = copy.partition().number();
+            List<UncopiedTopic.Range> kept =
+                    number < topic.getJoinsCount() ? topic.getJoins(number).getKeptList() : List.of();
             if (LinkTable.isCopied(topic)) {
                 described
                         .addPartitionsBuilder()
+                        .addAllKept(kept)
                         .setNextOffset(copy.nextOffset())
                         .setSourceNextOffset(sourceEnd);
                 troubleOf(copy).ifPresent(why -> troubles.add(copy.partition(), why));
@@ -246,6 +274,7 @@ final class LinkStatus {
                 long recordsEnd = number < topic.getRecordsEndsCount() ? topic.getRecordsEnds(number) : 0;
                 described
                         .addPartitionsBuilder()
+                        .addAllKept(kept)
                         .setNextOffset(topic.getEndOffsets(number))
                         .setRecordsEnd(recordsEnd)
                         .setSourceNextOffset(sourceEnd);
@@ -254,7 +283,7 @@ final class LinkStatus {
                 } else if (sourceEnd > topic.getEndOffsets(number)) {
                     troubles.add(
                             copy.partition(),
-                            "the source has got records after the promotion, which are not copied; find their producer, and move it");
+                            "the source has got records after the promotion, which are not copied; find their producer and move it, unless that was copy-back");
                 }
             }
         }

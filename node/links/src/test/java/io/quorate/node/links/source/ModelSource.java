@@ -213,6 +213,9 @@ public final class ModelSource {
     /** Gets each answer to a fetch, which it may hold back. */
     public Consumer<Runnable> deliverFetch = Runnable::run;
 
+    /** Sees the offsets of each fetch when it is sent. */
+    public Consumer<Collection<Long>> onFetch = offsets -> {};
+
     /** Runs between the reading of the groups and the next call. */
     public Runnable afterGroups = () -> {};
 
@@ -370,6 +373,7 @@ public final class ModelSource {
                 int maxBytes,
                 int waitMillis,
                 Consumer<Map<Partition, Result<Fetched>>> answer) {
+            onFetch.accept(offsets.values());
             boolean waits = offsets.entrySet().stream()
                     .allMatch(each -> logOf(each.getKey()) instanceof Result.Ok<Log> log
                             && log.value().stable() == each.getValue());

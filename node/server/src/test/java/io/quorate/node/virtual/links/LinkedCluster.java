@@ -65,7 +65,11 @@ final class LinkedCluster {
     final ModelSource source;
 
     LinkedCluster() {
-        this(new VirtualCluster(3), (model, node) -> model.seenFrom(node.loop()));
+        this(new VirtualCluster(3));
+    }
+
+    LinkedCluster(VirtualCluster cluster) {
+        this(cluster, (model, node) -> model.seenFrom(node.loop()));
     }
 
     LinkedCluster(VirtualCluster cluster, VirtualCluster other, BooleanSupplier isReachable) {

@@ -7,12 +7,18 @@ import static io.quorate.node.virtual.links.TwoRegions.append;
 import static io.quorate.node.virtual.links.TwoRegions.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.queue.QueueDefinition;
+import io.quorate.node.queues.api.QueueAdminApi;
+import io.quorate.node.virtual.SecuredCluster;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
@@ -26,6 +32,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
@@ -155,10 +163,162 @@ class ReversalTest {
     }
 
     @Test
+    @DisplayName("fences nothing while the link is far behind")
+    void behind() {
+        regions.isCut = true;
+        regions.run(61_000);
+        LinkDescription stale = west.describe();
+        regions.isCut = false;
+
+        assertHas(regions.reverse(west).askSource(stale).value().toString(), "within a minute");
+        assertEquals(1, append(east, ORDERS, "b"));
+    }
+
+    @Test
+    @DisplayName("fences nothing while the link lacks a topic, which a new leader names without the source")
+    void missingTopic() {
+        west.cluster.topic("taken");
+        east.cluster.topic("taken");
+        west.awaitTrouble("has a topic of that name");
+        west.cluster.await("the warning", () -> warningsOf(west).contains("lacks some topics"));
+
+        assertHas(regions.reverse(west).askSource(west.describe()).value().toString(), "has not created topic");
+        assertEquals(1, append(east, ORDERS, "b"));
+
+        regions.isCut = true;
+        west.cluster.metadataLeader().crash();
+        west.awaitTrouble("are not created here: taken");
+        assertHas(risksOf(west), "begins at offset 0: taken");
+    }
+
+    @Test
+    @DisplayName("that is given up by force names the topic that it has deleted for a new copy")
+    void deletedAndGivenUp() {
+        split(0);
+        fenceEast();
+        assertHas(east.delete().refusal().message(), "may have records that no other cluster has");
+        east.cluster.delete("table");
+
+        assertHas(risksOf(east), "begins at offset 0: table");
+    }
+
+    @Test
+    @DisplayName("is asked for in the cluster's status when the source of a forced promotion has further records")
+    void twoWriters() {
+        split(0);
+
+        west.cluster.await("the warning", () -> warningsOf(west).contains("have further records at the source"));
+        regions.reverse(west).finish();
+        west.cluster.await("the end of the warning", () -> !warningsOf(west).contains("link"));
+    }
+
+    @Test
+    @DisplayName("finds the time of a forced promotion unchanged when the source answers again")
+    void timeOfLoss() {
+        split(0);
+        long untilMillis = west.describe().getCopiedUntilMs();
+
+        west.awaitTrouble("has left behind");
+        regions.run(5_000);
+
+        assertTrue(untilMillis > 0);
+        assertEquals(untilMillis, west.describe().getCopiedUntilMs());
+    }
+
+    @Test
+    @DisplayName(
+            "has a standby that tells the stored time after an election without the source, and no number of groups")
+    void storedTime() {
+        regions.isCut = true;
+        regions.run(2_000);
+        long untilMillis = west.describe().getCopiedUntilMs();
+
+        west.cluster.metadataLeader().crash();
+
+        LinkDescription link = west.awaitTrouble("");
+        assertTrue(0 < link.getCopiedUntilMs() && link.getCopiedUntilMs() <= untilMillis, link::toString);
+        assertEquals(-1, link.getGroups());
+    }
+
+    @Test
+    @DisplayName("lets no compaction follow in a topic with kept records")
+    void keptAndCompacted() {
+        split(0);
+        regions.reverseAndKeep(west).finish();
+
+        west.cluster
+                .<ClusterView.TopicView>askMetadataLeader("compaction", (leader, done) -> leader.api()
+                        .alterTopic(
+                                "orders",
+                                0,
+                                VirtualCluster.valueOf(
+                                        TopicSettings.Change.NONE.with(Map.of("cleanup.policy", "compact"))),
+                                0,
+                                0,
+                                done))
+                .value();
+
+        east.awaitTrouble("delete it here for a new copy");
+        assertFalse(VirtualCluster.valueOf(east.cluster.metadataLeader().api().topic("orders"))
+                .settings()
+                .asksForCompaction());
+    }
+
+    @Test
+    @DisplayName("needs a standby whose source has another id")
+    void itself() {
+        LinkedCluster alone = new LinkedCluster();
+        alone.source.clusterId = alone.cluster.clusterId;
+
+        assertHas(
+                alone.create(request -> request.setStandby(true))
+                        .value()
+                        .getProblemsList()
+                        .toString(),
+                "this cluster itself");
+    }
+
+    @Test
+    @DisplayName("leaves each side with other group ids than the other, and with that side's as its partners")
+    void partners() {
+        regions.reverse(west).finish();
+        regions.awaitCopied(east);
+
+        for (TopicPartition each : TwoRegions.PARTITIONS) {
+            ClusterView.PartitionView first = viewOf(east, each);
+            ClusterView.PartitionView second = viewOf(west, each);
+            assertNotEquals(first.groupId(), second.groupId());
+            assertEquals(List.of(second.groupId()), first.partners());
+            assertEquals(List.of(first.groupId()), second.partners());
+        }
+    }
+
+    private static ClusterView.PartitionView viewOf(LinkedCluster side, TopicPartition partition) {
+        return VirtualCluster.valueOf(side.cluster.metadataLeader().api().topic(partition.topic()))
+                .partitions()
+                .get(partition.partition());
+    }
+
+    private static String warningsOf(LinkedCluster side) {
+        return side.cluster.metadataLeader().api().view().warnings().toString();
+    }
+
+    private static String risksOf(LinkedCluster side) {
+        return side.tryPromotion(request -> request.setForce(true).setDryRun(true))
+                .value()
+                .getRisksList()
+                .toString();
+    }
+
+    @Test
     @DisplayName("lets users and rules follow only after the fence has ended")
     void standby() {
-        UnaryOperator<LinkDescription> asStandby =
-                link -> link.toBuilder().setStandby(true).build();
+        UnaryOperator<LinkDescription> asStandby = link -> link.toBuilder()
+                .setStandby(true)
+                .setCopiedRevision(SecuredCluster.security(east.cluster.metadataLeader())
+                        .state()
+                        .revision())
+                .build();
         regions.reverse(west).askSource(asStandby.apply(west.describe())).value();
         assertFalse(east.describe().getStandby());
         fenceEast();
@@ -272,6 +432,46 @@ class ReversalTest {
     }
 
     @Test
+    @DisplayName(
+            "gives a topic that it copies anew back to its queues from the start, but not to a later queue with such a name")
+    void queues() {
+        createQueue("mail", "orders");
+        createQueue("replaced", "orders");
+        split(0);
+        TwoRegions.Command command = regions.reverse(west);
+        while (east.cluster.metadataLeader().api().topic("orders") instanceof Result.Ok) {
+            assertFalse(command.step());
+        }
+        east.cluster.topic("local");
+        this.<Boolean>askQueues((admin, answer) -> admin.delete("replaced", answer));
+        createQueue("replaced", "local");
+
+        command.finish();
+        regions.awaitCopied(east);
+
+        QueueDefinition mail = askQueues((admin, answer) -> admin.find("mail", answer));
+        QueueDefinition replaced = askQueues((admin, answer) -> admin.find("replaced", answer));
+        assertEquals(
+                List.of(0L, 0L),
+                mail.pairs().map(QueueDefinition.Pair::startOffset).toList());
+        assertEquals(idOf(east, "orders"), mail.pairsOf("orders").get(0).groupId());
+        assertEquals(Set.of("local"), replaced.topics().keySet());
+    }
+
+    private void createQueue(String queue, String topic) {
+        this.<QueueDefinition>askQueues((admin, answer) -> admin.create(queue, List.of(topic), Map.of(), answer));
+    }
+
+    private <T> T askQueues(BiConsumer<QueueAdminApi, Consumer<Result<T>>> request) {
+        return east.cluster
+                .<T>askMetadataLeader(
+                        "a queue",
+                        (leader, answer) -> request.accept(
+                                VirtualCluster.valueOf(leader.api().service(QueueAdminApi.class)), answer))
+                .value();
+    }
+
+    @Test
     @DisplayName("saves a whole topic whose copy had halted, and copies it anew")
     void halted() {
         east.cluster.delete("orders").value();
@@ -319,6 +519,23 @@ class ReversalTest {
 
         assertEquals(1 + BILLION, append(west, ORDERS, "west"));
         assertEquals(1 + 2 * BILLION, append(east, ORDERS, "east"));
+    }
+
+    @Test
+    @DisplayName("leaves a standby that knows its own hole in a topic that it copies anew")
+    void forcedTwice() {
+        fenceEast();
+        regions.isCut = true;
+        west.promote(request -> request.setForce(true));
+        east.promote(request -> request.setForce(true));
+        long offset = append(east, ORDERS, "first");
+        regions.isCut = false;
+        regions.reverse(west).finish();
+        regions.awaitCopied(east);
+
+        east.promote(request -> request.setForce(true));
+
+        assertTrue(append(east, ORDERS, "second") >= offset + BILLION);
     }
 
     @Test
