@@ -31,7 +31,8 @@ final class RegionFaults {
 
     void start() {
         cluster.nodes.forEach(faults::start);
-        cluster.network.delayExchanges(cluster.any(List.of(0, 100, 400)));
+        // The offsets of one round may then arrive after those of the next.
+        cluster.network.delayExchanges(cluster.any(List.of(0, 100, 300)), cluster.any(List.of(400, 2_500)));
     }
 
     void beginAny() {

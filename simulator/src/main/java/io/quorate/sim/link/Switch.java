@@ -2,6 +2,7 @@
 package io.quorate.sim.link;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;

@@ -77,6 +77,7 @@ public final class SimulatedNetwork {
     private final long calmNanos;
 
     private int lateExchangePermille;
+    private int lateExchangeMillisMax;
     private boolean faulty = true;
     private long sent;
     private int processesStarted;
@@ -203,7 +204,12 @@ public final class SimulatedNetwork {
 
     /** Delays this share of the questions and answers between nodes, or a copy of them. Raft's messages pass as before. */
     public void delayExchanges(int permille) {
+        delayExchanges(permille, LATE_EXCHANGE_MILLIS_MAX);
+    }
+
+    public void delayExchanges(int permille, int millisMax) {
         lateExchangePermille = permille;
+        lateExchangeMillisMax = millisMax;
     }
 
     private void widenAll() {
@@ -358,7 +364,7 @@ public final class SimulatedNetwork {
             }
         }
         if (lateExchangePermille > 0 && message instanceof PeerMessage.Exchange && happens(lateExchangePermille)) {
-            transmit(from, to, bytes, true, LATE_EXCHANGE_MILLIS_MAX);
+            transmit(from, to, bytes, true, lateExchangeMillisMax);
             if (prng.nextInt(2) == 0) {
                 return;
             }
