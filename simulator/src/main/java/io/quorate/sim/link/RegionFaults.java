@@ -23,6 +23,7 @@ final class RegionFaults {
     private final Set<UncheckedNode> stopping = new LinkedHashSet<>();
 
     private final List<VirtualTime.Event> interruptions = new ArrayList<>();
+    private boolean isCalm;
 
     RegionFaults(UncheckedCluster cluster) {
         this.cluster = cluster;
@@ -79,6 +80,9 @@ final class RegionFaults {
 
     /** Hits the node that works on the operator's command, now or soon. */
     void interrupt(int withinMillis) {
+        if (isCalm) {
+            return;
+        }
         interruptions.add(
                 cluster.time.schedule(1_000L * cluster.prng.nextInt(1_000 * withinMillis), "link-interrupt", () -> {
                     cluster.sightings.met(RareState.LINK_COMMAND_INTERRUPTED);
@@ -158,6 +162,7 @@ final class RegionFaults {
     }
 
     void endForGood() {
+        isCalm = true;
         endAll();
         cluster.network.makeReliable();
     }
