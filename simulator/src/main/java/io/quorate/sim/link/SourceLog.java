@@ -44,6 +44,10 @@ final class SourceLog {
     private final Map<Long, List<Written>> byOffset = new TreeMap<>();
     private final LongSupplier clock;
     private int history;
+
+    /** The history in which the topic was last created. */
+    private int createdIn;
+
     private long changedMillis;
     private long highestStart;
     private boolean isRebuilt;
@@ -82,7 +86,7 @@ final class SourceLog {
         history++;
         changedMillis = clock.getAsLong();
         written.stream()
-                .filter(record -> !record.isLost() && record.entry.offset >= offset)
+                .filter(record -> !record.isLost() && record.history >= createdIn && record.entry.offset >= offset)
                 .forEach(record -> record.lostIn = history);
     }
 
@@ -97,6 +101,7 @@ final class SourceLog {
     /** Call it before the source deletes the topic. */
     void onDeleted() {
         onLoss(log().start);
+        createdIn = history;
     }
 
     boolean hasChanged() {
