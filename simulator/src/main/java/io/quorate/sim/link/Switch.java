@@ -409,7 +409,10 @@ final class Switch {
     private void finish() {
         for (Region region : regions) {
             awaitTurn(region, creation(true));
-            awaitTurn(region, Region.promotion(PromoteLinkRequest.newBuilder().setForce(true).setDryRun(true)));
+            awaitTurn(
+                    region,
+                    Region.promotion(
+                            PromoteLinkRequest.newBuilder().setForce(true).setDryRun(true)));
         }
         List<Region> writers = new ArrayList<>();
         regions.get(0)
