@@ -143,10 +143,11 @@ final class CopyChecker {
                     record);
         }
         Violation.require(
-                copy.marks().lowWatermark() <= source.highestStart(),
+                copy.marks().lowWatermark() <= source.highestStart() || beginsAfterEmptyBase(source, copy),
                 Invariant.COPY_EQUALS_SOURCE,
-                "%s has deleted records that its source keeps",
-                name);
+                "%s has deleted records that its source keeps: %s",
+                name,
+                copy.marks());
         Violation.require(
                 !copy.hasHoles() || copy.marks().mayHaveHoles() || copy.marks().hasAborted(),
                 Invariant.COPY_EQUALS_SOURCE,
@@ -155,6 +156,15 @@ final class CopyChecker {
         region.metIf(source.isCompacted && copy.marks().floor() > 0, RareState.COPY_COMPACTED);
         requireLostRecordsKept(source, copy, held);
         return held;
+    }
+
+    /** A restore of the cluster drops a base that has only holes, so the log then begins at its floor. */
+    private boolean beginsAfterEmptyBase(SourceLog source, ReadLog copy) {
+        return breaks > 0
+                && source.isCompacted
+                && source.written.stream()
+                        .filter(record -> record.entry.offset < copy.marks().lowWatermark())
+                        .noneMatch(record -> record.history == 0 && source.mustBeCopied(record));
     }
 
     private void requireLostRecordsKept(SourceLog source, ReadLog copy, Set<SourceLog.Written> held) {

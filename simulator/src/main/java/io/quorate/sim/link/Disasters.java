@@ -65,10 +65,9 @@ final class Disasters {
     /** Tiering is each side's own matter, so a linked topic takes it. */
     void mayTier(String topic) {
         if (bucket.isPresent()) {
-            TopicSettings.Change tiering = TopicSettings.DEFAULT
+            TopicSettings.Change tiering = TopicSettings.Change.NONE
                     .with(TopicSetting.REMOTE_STORAGE_ENABLE, true)
-                    .with(TopicSetting.LOCAL_RETENTION_MS, 0L)
-                    .asChange();
+                    .with(TopicSetting.LOCAL_RETENTION_MS, 0L);
             region.<ClusterView.TopicView>command(
                     "tier " + topic,
                     (node, answer) -> node.alterTopic(topic, 0, tiering, 0, 0, answer),

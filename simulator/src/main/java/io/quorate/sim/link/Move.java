@@ -425,7 +425,7 @@ final class Move {
                 topic);
     }
 
-    /** A break may have taken the end of the copy after its promotion, or the promotion from the registry alone. */
+    /** A break may have changed the end of the copy after its promotion, or taken the promotion from the registry alone. */
     private boolean mayBeFromBeforeBreak(StoredLinkedTopic topic) {
         return topic.getCompleteMs() < breakMillis || (topic.getMayDiffer() && firstPromotionMillis < breakMillis);
     }
@@ -456,7 +456,7 @@ final class Move {
                     copy,
                     mayBeReleasedEarlier ? firstPromotionMillis : topic.getForced() ? Long.MAX_VALUE : decidedMillis);
             held.forEach(record -> Violation.require(
-                    record.entry.offset < topic.getRecordsEnds(number),
+                    record.entry.offset < topic.getRecordsEnds(number) || mayBeFromBeforeBreak(topic),
                     Invariant.ONE_WRITER,
                     "%s has copied %s after its release",
                     source.partition,

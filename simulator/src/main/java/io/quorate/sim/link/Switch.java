@@ -494,7 +494,8 @@ final class Switch {
         standby.await("the copy", Region.description(), link -> {
             check(standby, link);
             if (!isGroupCopied && link.getTroublesList().toString().contains("delete the group here")) {
-                standby.command("delete the group", Processor.deletion(), any -> {});
+                // The trouble stays until the next round, and a second deletion would take the new copy.
+                isGroupCopied = standby.call(standby.cluster.up(), Processor.deletion()) instanceof Result.Ok;
             }
             return Region.covers(link, topics()) && link.getCopiedUntilMs() > nowMillis;
         });
