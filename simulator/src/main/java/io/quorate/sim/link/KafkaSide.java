@@ -22,6 +22,9 @@ final class KafkaSide {
     private static final String LATE = "late";
     private static final int KEYS = 5;
 
+    /** The application is behind, so that a link has copied an input before its output exists. */
+    private static final int LAG_MILLIS = 500;
+
     final ModelSource source;
     final Map<TopicPartition, SourceLog> logs = new TreeMap<>();
 
@@ -183,6 +186,7 @@ final class KafkaSide {
         }
         List<ModelSource.Entry> inputs = logOf(Processor.INPUT).log().committed().stream()
                 .filter(entry -> entry.offset >= position)
+                .takeWhile(entry -> entry.millis < cluster.wallMillis() - LAG_MILLIS)
                 .toList();
         if (isStopped || inputs.isEmpty() || cluster.oneIn(2)) {
             return;
