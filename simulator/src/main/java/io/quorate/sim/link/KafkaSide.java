@@ -22,6 +22,9 @@ final class KafkaSide {
     private static final String LATE = "late";
     private static final int KEYS = 5;
 
+    /** The application is behind, so that a link has copied an input before its output exists. */
+    private static final int LAG_MILLIS = 500;
+
     final ModelSource source;
     final Map<TopicPartition, SourceLog> logs = new TreeMap<>();
 
@@ -52,6 +55,7 @@ final class KafkaSide {
     /** The rest of the application's transaction. */
     private final List<Runnable> markers = new ArrayList<>();
 
+    private boolean doFetchesHang;
     private boolean isStopped;
     private boolean isSettled;
     private long position;
@@ -61,6 +65,7 @@ final class KafkaSide {
         this.cluster = cluster;
         prng = cluster.prng;
         source = new ModelSource(cluster::wallMillis, prng.split());
+        source.deliverFetch = this::deliver;
         source.batchRecords = cluster.any(List.of(1, 3, 20));
         source.fetchBytes = cluster.any(List.of(1_500, 4_000, 1 << 20));
         tombstoneMillis = cluster.any(List.of(1_500, 3_000, 86_400_000));
@@ -181,6 +186,7 @@ final class KafkaSide {
         }
         List<ModelSource.Entry> inputs = logOf(Processor.INPUT).log().committed().stream()
                 .filter(entry -> entry.offset >= position)
+                .takeWhile(entry -> entry.millis < cluster.wallMillis() - LAG_MILLIS)
                 .toList();
         if (isStopped || inputs.isEmpty() || cluster.oneIn(2)) {
             return;
@@ -280,12 +286,20 @@ final class KafkaSide {
     /** Holds back the answers to the fetches of the next moments, as a broker that freezes does. */
     void hangFetches() {
         note("fetches hang");
-        source.deliverFetch = hanging::add;
+        doFetchesHang = true;
+    }
+
+    private void deliver(Runnable answer) {
+        if (doFetchesHang) {
+            hanging.add(answer);
+        } else {
+            answer.run();
+        }
     }
 
     /** Answers new fetches again, while the earlier ones still hang. */
     void answerNewFetches() {
-        source.deliverFetch = Runnable::run;
+        doFetchesHang = false;
     }
 
     /** The source goes on at once, so that its end may not betray the loss. */

@@ -23,6 +23,7 @@ final class RegionFaults {
     private final Set<UncheckedNode> stopping = new LinkedHashSet<>();
 
     private final List<VirtualTime.Event> interruptions = new ArrayList<>();
+    private boolean isCalm;
 
     RegionFaults(UncheckedCluster cluster) {
         this.cluster = cluster;
@@ -31,7 +32,8 @@ final class RegionFaults {
 
     void start() {
         cluster.nodes.forEach(faults::start);
-        cluster.network.delayExchanges(cluster.any(List.of(0, 100, 400)));
+        // The offsets of one round may then arrive after those of the next.
+        cluster.network.delayExchanges(cluster.any(List.of(0, 100, 300)), cluster.any(List.of(400, 2_500)));
     }
 
     void beginAny() {
@@ -78,6 +80,9 @@ final class RegionFaults {
 
     /** Hits the node that works on the operator's command, now or soon. */
     void interrupt(int withinMillis) {
+        if (isCalm) {
+            return;
+        }
         interruptions.add(
                 cluster.time.schedule(1_000L * cluster.prng.nextInt(1_000 * withinMillis), "link-interrupt", () -> {
                     cluster.sightings.met(RareState.LINK_COMMAND_INTERRUPTED);
@@ -125,8 +130,10 @@ final class RegionFaults {
     }
 
     private void deafen(UncheckedNode node, long groupId) {
-        cluster.note(node.id(), "! gets no news of g" + groupId);
-        cluster.network.echo(node.id(), groupId, 500 + cluster.prng.nextInt(1_000));
+        if (node.isUp()) {
+            cluster.note(node.id(), "! gets no news of g" + groupId);
+            cluster.network.echo(node.id(), groupId, 500 + cluster.prng.nextInt(1_000));
+        }
     }
 
     /** Leaves room on the disks, for the commands that work on them. */
@@ -155,6 +162,7 @@ final class RegionFaults {
     }
 
     void endForGood() {
+        isCalm = true;
         endAll();
         cluster.network.makeReliable();
     }

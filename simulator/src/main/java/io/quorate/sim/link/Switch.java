@@ -2,6 +2,7 @@
 package io.quorate.sim.link;
 
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
@@ -406,6 +407,13 @@ final class Switch {
     }
 
     private void finish() {
+        for (Region region : regions) {
+            awaitTurn(region, creation(true));
+            awaitTurn(
+                    region,
+                    Region.promotion(
+                            PromoteLinkRequest.newBuilder().setForce(true).setDryRun(true)));
+        }
         List<Region> writers = new ArrayList<>();
         regions.get(0)
                 .await(
@@ -422,6 +430,14 @@ final class Switch {
         } else {
             checkWithStandby(writers.get(0));
         }
+    }
+
+    /** The request of an interrupted command may still be under way. A dry run that would disturb it is refused until its end. */
+    private static <T> void awaitTurn(Region region, Region.Request<T> dryRun) {
+        region.await(() -> "the end of earlier commands", () -> {
+            Result<T> result = region.call(region.cluster.up(), dryRun);
+            return !result.isRefusedAs(Reason.OVERLOADED) && !result.isRefusedAs(Reason.NO_LEADER);
+        });
     }
 
     /** Begins a reversal unless one cluster follows the other, or the operator has deleted the link that it needs. */
@@ -478,7 +494,8 @@ final class Switch {
         standby.await("the copy", Region.description(), link -> {
             check(standby, link);
             if (!isGroupCopied && link.getTroublesList().toString().contains("delete the group here")) {
-                standby.command("delete the group", Processor.deletion(), any -> {});
+                // The trouble stays until the next round, and a second deletion would take the new copy.
+                isGroupCopied = standby.call(standby.cluster.up(), Processor.deletion()) instanceof Result.Ok;
             }
             return Region.covers(link, topics()) && link.getCopiedUntilMs() > nowMillis;
         });
