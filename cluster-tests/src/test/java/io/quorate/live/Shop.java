@@ -153,7 +153,7 @@ final class Shop implements AutoCloseable {
             producer.transact(transaction -> {
                 for (int partition = 0; partition < PARTITIONS; partition++) {
                     // A fence usually falls between the two records.
-                    new Pace(1_000).await(partition * OPEN_MILLIS);
+                    new Pace(1_000).await((long) partition * OPEN_MILLIS);
                     AppendResult result = transaction
                             .send(PAYMENTS, partition, records.get(partition))
                             .exceptionally(abortsTheTransaction -> null)
