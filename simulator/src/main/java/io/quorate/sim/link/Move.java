@@ -361,7 +361,11 @@ final class Move {
             boolean mayBeTorn = Processor.TOPICS.stream()
                     .flatMap(topic -> table.topic(topic).stream())
                     .anyMatch(this::mayBeFromBeforeBreak);
-            processor.check(hasForced || mayBeTorn, input -> mayLackOutputs || mayBeTorn);
+            // Kafka's application may start again after the decision, and the link copies until the release.
+            boolean hasLateOutputs = table.topic(Processor.OUTPUT.topic())
+                    .filter(topic -> topic.getRecordsEnds(0) > topic.getEndOffsets(0))
+                    .isPresent();
+            processor.check(hasForced || mayBeTorn || hasLateOutputs, input -> mayLackOutputs || mayBeTorn);
             queue.ifPresent(InputQueue::finish);
         }
     }
