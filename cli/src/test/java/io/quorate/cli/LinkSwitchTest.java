@@ -15,12 +15,15 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
+import io.quorate.client.consumer.Checkpoint;
+import io.quorate.client.consumer.CheckpointSource;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.IdempotentHandler;
 import io.quorate.client.consumer.StoredCheckpoint;
+import io.quorate.client.consumer.TopicPartition;
 import io.quorate.client.link.LinkInfo;
 import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.node.feature.Feature;
@@ -255,6 +258,39 @@ class LinkSwitchTest {
                 assertEquals(List.of("a", "b", "c", "d", "lost", "e"), ledger.values, application.name()));
     }
 
+    @Test
+    @DisplayName(
+            "a member that has waited for the promotion goes on at the checkpoint of a partition that is newer than itself")
+    void waitingMember() {
+        TopicPartition added = new TopicPartition("orders", 1);
+        try (QuorateClient old = QuorateClient.connect(ClientConfig.of(east));
+                QuorateClient client = QuorateClient.connect(ClientConfig.of(west))) {
+            CheckpointSource store = partition -> Optional.of(new Checkpoint(
+                    partition,
+                    old.admin()
+                            .describeTopic("orders")
+                            .partitions()
+                            .get(partition.partition())
+                            .groupId(),
+                    1));
+            try (GroupConsumer member =
+                    client.consumer("billing", "orders", ConsumerConfig.DEFAULT.withCheckpoints(store))) {
+                ok(east, "topic alter orders --partitions 2");
+                ok(at(east).withInput("done\nopen\n"), "append " + added);
+                ok(west, "link promote dr");
+
+                List<ConsumedRecord> records = List.of();
+                while (records.isEmpty()) {
+                    records = member.poll(Duration.ofSeconds(1));
+                }
+
+                assertEquals(
+                        List.of("open"),
+                        records.stream().map(Application::valueOf).toList());
+            }
+        }
+    }
+
     private void appendAndProcess(String address, String value, Map<Application, Ledger> ledgers) throws Exception {
         append(address, value);
         for (Application application : Application.values()) {
@@ -399,6 +435,27 @@ class LinkSwitchTest {
             }
             assertEquals(List.of(), client.links().list());
         }
+    }
+
+    @Test
+    @DisplayName("the dry run of a link warns of the source's queues")
+    void queues() {
+        ok(east, "queue create mail orders");
+        ok(west, "link promote dr");
+        ok(west, "link delete dr");
+
+        assertSays(
+                "the source has 1, such as \"mail\"",
+                at(west).run("link", "create", "dr", "--all-topics", "--dry-run")
+                        .err());
+    }
+
+    @Test
+    @DisplayName("verify finds both sides equal after a forced promotion that has lost nothing")
+    void equalAfterForce() {
+        ok(west, "link promote dr --force");
+
+        ok(west, "link verify dr --source west-sources/dr.properties");
     }
 
     @Test

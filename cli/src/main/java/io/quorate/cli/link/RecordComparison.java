@@ -106,13 +106,15 @@ final class RecordComparison {
     long compare(long copyStart, long copyEnd, boolean promoted) throws IOException {
         promotedAt = promoted ? OptionalLong.of(copyEnd) : OptionalLong.empty();
         long sourceEnd = source.end();
-        if (sourceEnd < copyEnd) {
+        // A forced promotion ends behind its hole.
+        if (sourceEnd < copyEnd
+                && (!promoted || firstOf(copy, sourceEnd, copyEnd).isPresent())) {
             listener.onDifference(sourceEnd, "the source ends here, and the copy at offset " + copyEnd);
         }
         long until = Math.min(sourceEnd, copyEnd);
         if (!promoted && !compacted) {
             // Until the promotion, the copy drops only what the source has dropped.
-            firstOfSource(0, Math.min(copyStart, until))
+            firstOf(source, 0, Math.min(copyStart, until))
                     .ifPresent(offset -> listener.onDifference(
                             offset, "the source has records from here on, and the copy begins at offset " + copyStart));
         }
@@ -162,7 +164,7 @@ final class RecordComparison {
             return;
         }
         // Markers and aborted records also move the end. Records that retention has removed may have been real.
-        OptionalLong first = firstOfSource(copyEnd, sourceEnd);
+        OptionalLong first = firstOf(source, copyEnd, sourceEnd);
         if (first.isPresent() || source.start() > copyEnd) {
             listener.onDifference(
                     first.orElse(copyEnd),
@@ -338,9 +340,9 @@ final class RecordComparison {
                         : nameOf(atSource) + " lacks this tombstone, and keeps the key's value at offset " + value);
     }
 
-    private OptionalLong firstOfSource(long from, long until) throws IOException {
+    private static OptionalLong firstOf(PartitionRecords side, long from, long until) throws IOException {
         List<Long> first = new ArrayList<>();
-        scan(source, from, until, record -> !first.add(record.offset()));
+        scan(side, from, until, record -> !first.add(record.offset()));
         return first.stream().mapToLong(Long::longValue).findFirst();
     }
 

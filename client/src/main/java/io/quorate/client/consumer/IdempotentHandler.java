@@ -140,6 +140,7 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         Optional<StoredCheckpoint> done =
                 stored.map(this::withKnownGeneration).map(checkpoint -> inClusterOf(records.get(0), checkpoint));
         done.ifPresent(checkpoint -> checkNotRestored(checkpoint, records.get(records.size() - 1)));
+        done.ifPresent(checkpoint -> checkSameCluster(checkpoint.checkpoint(), records.get(0)));
         done.ifPresent(checkpoint -> checkSameHistory(checkpoint, records));
         List<ConsumedRecord> fresh = records.stream()
                 .filter(record -> done.isEmpty() || !done.get().covers(record))
@@ -190,6 +191,19 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
             throw new CheckpointException("the checkpoint of " + record.partition() + " has the group id " + groupId
                     + ", but a restore has brought back the earlier topic with " + record.groupId()
                     + "; delete the checkpoint, or set it to a place in that topic");
+        }
+    }
+
+    /**
+     * A handler that has worked on the partition is overtaken if the topic is created again. But one that begins below the
+     * checkpoint's group id has probably moved to a cluster that does not know that id, where it would skip all records for ever.
+     */
+    private void checkSameCluster(Checkpoint stored, ConsumedRecord record) {
+        if (record.groupId() < stored.groupId() && !reached.containsKey(record.partition())) {
+            throw new CheckpointException("the checkpoint of " + record.partition() + " has the group id "
+                    + stored.groupId() + ", but the record has " + record.groupId()
+                    + "; if the checkpoint is from a copy of this topic in another cluster, set its group id and generation"
+                    + " to 0. If the topic was just created again, open a new consumer");
         }
     }
 

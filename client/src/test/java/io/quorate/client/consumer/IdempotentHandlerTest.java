@@ -107,6 +107,22 @@ class IdempotentHandlerTest {
     }
 
     @Test
+    @DisplayName(
+            "skips no record for a checkpoint of another cluster, and goes on by its offset once it names no topic")
+    void otherCluster() throws Exception {
+        handler.handle(records(9, 0, 2));
+
+        String message = assertThrows(
+                        IllegalStateException.class, () -> restarted().handle(records(1, 1, 4)))
+                .getMessage();
+        assertTrue(message.contains("set its group id and generation to 0"), message);
+
+        execute("UPDATE quorate_checkpoints SET group_id = 0, last_generation = 0");
+        restarted().handle(records(1, 1, 4));
+        assertEquals(List.of(0L, 1L, 2L, 3L), booked());
+    }
+
+    @Test
     @DisplayName("applies once the new records that have the offsets of lost ones")
     void changedHistory() throws Exception {
         handler.handle(records(1, 0, 4));

@@ -81,6 +81,7 @@ final class GroupCalls {
     private final Set<String> topics;
     private final AnswerSize size = new AnswerSize("the groups and their offsets");
     private final Map<String, Listed> listed = new TreeMap<>();
+    private final Set<String> shareGroups = new TreeSet<>();
 
     /** By group: those of the topics that its members read. A group is missing if the source has not told. */
     private final Map<String, Set<String>> subscribed = new TreeMap<>();
@@ -108,6 +109,13 @@ final class GroupCalls {
                 .thenCompose(done -> describeMembers())
                 .thenCompose(done -> fetchOffsets())
                 .thenApply(done -> List.copyOf(found.values()));
+    }
+
+    CompletableFuture<Set<String>> listShareGroups() {
+        return new TopicCalls(connections, brokers, deadlineNanos)
+                .describe(Optional.of(Set.of(OFFSETS_TOPIC)))
+                .thenCompose(source -> list(source.brokers()))
+                .thenApply(done -> shareGroups);
     }
 
     CompletableFuture<Void> listSurely(TopicCalls.Description source) {
@@ -182,8 +190,12 @@ final class GroupCalls {
                     RefusedException.check(list.errorCode(), "Describe", "the groups of broker " + broker);
                     for (ListedGroup group : list.groups()) {
                         unlisted.remove(group.groupId());
-                        if (!group.groupType().equalsIgnoreCase("share")
-                                && !group.protocolType().equals("share")) {
+                        if (group.groupType().equalsIgnoreCase("share")
+                                || group.protocolType().equals("share")) {
+                            if (shareGroups.add(group.groupId())) {
+                                size.add(group.groupId());
+                            }
+                        } else {
                             boolean isEmpty = group.groupState().equalsIgnoreCase("Empty")
                                     || group.groupState().equalsIgnoreCase("Dead");
                             Members members = isEmpty ? Members.NO_READERS : membersOf(group);

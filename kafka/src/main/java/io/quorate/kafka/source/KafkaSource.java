@@ -118,6 +118,11 @@ final class KafkaSource implements SourceCalls {
     }
 
     @Override
+    public void listQueues(Consumer<Result<Set<String>>> answer) {
+        call((via, deadline) -> new GroupCalls(via, brokers, deadline, Set.of()).listShareGroups(), answer);
+    }
+
+    @Override
     public void readAccess(Payload knownDigest, Consumer<Result<Access>> answer) {
         call((via, deadline) -> new TopicCalls(via, brokers, deadline).readAccess(knownDigest), answer);
     }

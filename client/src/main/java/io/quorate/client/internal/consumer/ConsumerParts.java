@@ -12,6 +12,7 @@ import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.reader.Demand;
 import io.quorate.client.internal.reader.ReaderScope;
 import io.quorate.client.internal.route.Cluster;
+import io.quorate.client.internal.route.TopicDescriptions;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public record ConsumerParts(
         ReaderScope scope,
+        TopicDescriptions descriptions,
         ConsumerConfig config,
         ReaderConfig following,
         Set<TopicPartition> paused,
@@ -31,11 +33,12 @@ public record ConsumerParts(
         Demand demand,
         LoopTasks tasks) {
     /** @throws IllegalArgumentException if the settings contradict each other */
-    public static ConsumerParts of(ReaderScope scope, ConsumerConfig config) {
+    public static ConsumerParts of(ReaderScope scope, TopicDescriptions descriptions, ConsumerConfig config) {
         ClientLoop loop = scope.cluster().loop();
         Inbox inbox = new Inbox(loop.nanoTime());
         return new ConsumerParts(
                 scope,
+                descriptions,
                 config,
                 new ReaderConfig(
                         config.start(),

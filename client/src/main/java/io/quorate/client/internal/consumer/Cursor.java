@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Takes the records of one claimed partition in order, and stops at its gaps. Polling thread only. */
@@ -77,7 +78,29 @@ final class Cursor {
         return claim;
     }
 
+    /** A member may have waited for a promotion since its last description, so an unknown id costs a new one. */
     boolean isOfLinkedCluster(Checkpoint checkpoint) {
+        if (checkpoint.groupId() != 0 && checkpoint.groupId() != claim.groupId() && !isOfPartner(checkpoint)) {
+            describeAgain();
+        }
+        return isOfPartner(checkpoint);
+    }
+
+    private void describeAgain() {
+        try {
+            parts.descriptions()
+                    .describeWith(claim.partition().topic(), claim.partition().partition());
+        } catch (QuorateException e) {
+            // The assigner ends the claim if the topic has really gone.
+            if (!Claim.GONE.contains(e.kind())) {
+                throw e;
+            }
+        }
+        // The loop notes the description in a task of its own.
+        parts.loop().await(CompletableFuture.runAsync(() -> {}, parts::onLoop));
+    }
+
+    private boolean isOfPartner(Checkpoint checkpoint) {
         return partners()
                 .filter(known -> known.otherIds().contains(checkpoint.groupId()))
                 .isPresent();

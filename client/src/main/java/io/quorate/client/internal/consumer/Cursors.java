@@ -203,10 +203,10 @@ final class Cursors {
         } else if (checkpoint.groupId() < claim.groupId()) {
             cursor.beginAt(new Gap.Recreated(claim.partition(), checkpoint.nextOffset()));
         } else {
-            throw new IllegalStateException(
-                    "the checkpoint of " + claim.partition() + " has the group id "
-                            + checkpoint.groupId() + ", but the partition has " + claim.groupId()
-                            + "; delete the checkpoint if it comes from another cluster, or from a topic that a restore has lost");
+            throw new IllegalStateException("the checkpoint of " + claim.partition() + " has the group id "
+                    + checkpoint.groupId() + ", but the partition has " + claim.groupId()
+                    + "; delete the checkpoint if it comes from another cluster, or from a topic that a restore has lost."
+                    + " If it is from a copy of this topic, set its group id and generation to 0 instead");
         }
     }
 

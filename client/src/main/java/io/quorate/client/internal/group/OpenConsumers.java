@@ -94,7 +94,7 @@ public final class OpenConsumers {
                             + "', so a failing record would come back for ever; name another topic");
                 });
         Failure.prepare();
-        return ConsumerParts.of(scope, config);
+        return ConsumerParts.of(scope, descriptions, config);
     }
 
     private List<TopicInfo> describe(List<String> names, ConsumerParts parts) {

@@ -445,21 +445,18 @@ public final class LinkTable {
         }
     }
 
-    /** Returns the queues that wait for a topic which its link has just created, and forgets them. */
-    public List<WaitingQueue> takeWaitingQueues(String name) {
-        StoredLink link =
-                Objects.requireNonNull(links.get(topic(name).orElseThrow().getLink()));
-        List<WaitingQueue> others = new ArrayList<>(link.getWaitingQueuesList());
-        others.removeIf(queue -> queue.getTopic().equals(name));
+    /**
+     * Offers a topic that its link has just created to the queues that wait for it.
+     *
+     * @param take returns false if the queue must wait on
+     */
+    public void offerToQueues(String name, Predicate<WaitingQueue> take) {
+        StoredLink link = topic(name).map(topic -> links.get(topic.getLink())).orElseThrow();
+        List<WaitingQueue> left = new ArrayList<>(link.getWaitingQueuesList());
+        left.removeIf(queue -> queue.getTopic().equals(name) && take.test(queue));
         links.put(
                 link.getName(),
-                link.toBuilder()
-                        .clearWaitingQueues()
-                        .addAllWaitingQueues(others)
-                        .build());
-        return link.getWaitingQueuesList().stream()
-                .filter(queue -> queue.getTopic().equals(name))
-                .toList();
+                link.toBuilder().clearWaitingQueues().addAllWaitingQueues(left).build());
     }
 
     /** After a recovery or a restore, a copy may lack records and offsets that it had. */

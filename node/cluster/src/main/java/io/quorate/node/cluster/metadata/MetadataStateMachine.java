@@ -588,13 +588,13 @@ public final class MetadataStateMachine implements StateMachine {
     /**
      * Returns new partitions with these replicas, and uses up a group id for each.
      *
-     * @param avoided by the place in the list: the ids that a partition must not get
+     * @param partners by the place in the list: the ids that a partition must exceed
      */
-    List<TopicState.PartitionState> withGroups(List<List<NodeId>> placements, IntFunction<List<Long>> avoided) {
+    List<TopicState.PartitionState> withGroups(List<List<NodeId>> placements, IntFunction<List<Long>> partners) {
         List<TopicState.PartitionState> created = new ArrayList<>(placements.size());
         for (List<NodeId> replicas : placements) {
-            while (avoided.apply(created.size()).contains(nextGroupId)) {
-                nextGroupId++;
+            for (long other : partners.apply(created.size())) {
+                nextGroupId = Math.max(nextGroupId, other + 1);
             }
             created.add(new TopicState.PartitionState(nextGroupId++, replicas));
         }

@@ -99,8 +99,7 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                 .orElseGet(() -> create((Change.CreateTopic) change.change(), List.of(), Optional.of(change.linked())));
         if (outcome instanceof Outcome.TopicChanged created) {
             change.linked().attach(links, created.topic().firstGroupId());
-            registry.queues()
-                    .onTopicBack(links.takeWaitingQueues(created.topic().name()));
+            links.offerToQueues(created.topic().name(), registry.queues()::giveTopicBack);
         }
         return outcome;
     }
@@ -111,7 +110,7 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                 .orElseGet(Outcome.LinksChanged::new);
     }
 
-    /** A copy gets other group ids than its source, so that a client can tell from which cluster a checkpoint is. */
+    /** A copy gets higher group ids than its source. So no checkpoint from there, also of a deleted topic, has its id. */
     private List<TopicState.PartitionState> withGroups(
             List<List<NodeId>> placements, int first, Optional<TopicOfLink> byLink) {
         return registry.withGroups(placements, added -> byLink.map(link -> link.partnersOf(first + added))

@@ -258,20 +258,23 @@ public final class QueueCatalog {
                 .toList();
     }
 
-    /** Each queue reads its topic again from the start, unless other queues have used up a limit meanwhile. */
-    public void onTopicBack(List<WaitingQueue> queues) {
-        queues.forEach(this::giveTopicBack);
-    }
-
-    private void giveTopicBack(WaitingQueue waiting) {
+    /** Lets the queue read its topic again from the start. Returns false if other changes have used up a limit meanwhile. */
+    public boolean giveTopicBack(WaitingQueue waiting) {
         String topic = waiting.getTopic();
-        named(waiting.getQueue())
-                .filter(queue -> queue.id() == waiting.getQueueId())
+        lacking(waiting)
                 .map(queue -> queue.with(topic, completed(topic, List.of(), queue.version())))
                 .filter(queue -> whyNoPlace(queue.name(), queue.topics().keySet())
                         .or(() -> whyTooLong(queue))
                         .isEmpty())
                 .ifPresent(this::put);
+        return lacking(waiting).isEmpty();
+    }
+
+    /** Empty if the queue is deleted, or has the topic again. */
+    public Optional<QueueDefinition> lacking(WaitingQueue waiting) {
+        return named(waiting.getQueue())
+                .filter(queue ->
+                        queue.id() == waiting.getQueueId() && !queue.topics().containsKey(waiting.getTopic()));
     }
 
     /** For a snapshot. */

@@ -152,6 +152,8 @@ public final class LinkLeader {
             why = "has halted topics";
         } else if (now.getMissingTopicsCount() > 0) {
             why = "lacks some topics of its source";
+        } else if (!status.strandedQueues(link()).isEmpty()) {
+            why = "has copied a topic anew that its queues lack";
         } else if (isCopying && node.time().millis() - Math.max(sinceMillis, now.getCopiedUntilMs()) > BEHIND_MILLIS) {
             why = "is more than a minute behind its source";
         } else if (now.getTopicsList().stream().anyMatch(LinkLeader::isWrittenAtSource)) {

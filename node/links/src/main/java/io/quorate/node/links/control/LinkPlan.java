@@ -147,8 +147,22 @@ public final class LinkPlan {
                             .add("the groups cannot be read: " + refusal.message()));
             source.findSlowness(slowness -> {
                 slowness.ifPresent(warnings::add);
-                new StandbyCheck(node, link, problems::add, warnings::add).run(source, then);
+                checkQueues(() -> new StandbyCheck(node, link, problems::add, warnings::add).run(source, then));
             });
+        });
+    }
+
+    private void checkQueues(Runnable then) {
+        source.listQueues(result -> {
+            result.ifOkOrElse(
+                    queues -> queues.stream()
+                            .findFirst()
+                            .ifPresent(
+                                    first -> warnings.add("queues and share groups are not copied, and the source has "
+                                            + queues.size() + ", such as \"" + first
+                                            + "\"; create them here, where they begin without their progress")),
+                    refusal -> warnings.add("the queues and share groups cannot be listed: " + refusal.message()));
+            then.run();
         });
     }
 }

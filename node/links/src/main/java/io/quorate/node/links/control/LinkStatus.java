@@ -4,6 +4,7 @@ package io.quorate.node.links.control;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredLinkedTopic.Stage;
+import io.quorate.internal.v1.WaitingQueue;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.service.NodeContext;
@@ -161,7 +162,7 @@ final class LinkStatus {
                                 ends -> {
                                     if (waitedMillis >= NOTED_WAIT_MILLIS
                                             && copy.trouble().isEmpty()
-                                            && !copy.hasReached(ends.highWatermark())) {
+                                            && !copy.hasReached(goal, ends.highWatermark())) {
                                         why.add(copy.partition(), whyBehind(copy));
                                     }
                                 },
@@ -213,6 +214,11 @@ final class LinkStatus {
         if (problems.isEmpty() && !missing.isEmpty()) {
             troubles.add("these topics of the source are not created here: " + String.join(", ", missing));
         }
+        strandedQueues(link)
+                .forEach(
+                        queue -> troubles.add(
+                                "queue \"" + queue.getQueue() + "\" has lost topic \"" + queue.getTopic()
+                                        + "\" by its new copy, and a limit keeps that out; make room, and add the topic to the queue again"));
         Stream.of(problems, groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
         List<StoredLinkedTopic> copied =
                 topics.stream().filter(LinkTable::isCopied).toList();
@@ -234,6 +240,14 @@ final class LinkStatus {
                 .setGroups(groups);
         topics.forEach(topic -> description.addTopics(describe(topic, link.getFenced(), troubles)));
         return description.addAllTroubles(troubles.toList()).build();
+    }
+
+    /** The queues that could not get back a topic which a reversal has copied anew. */
+    List<WaitingQueue> strandedQueues(StoredLink link) {
+        return link.getWaitingQueuesList().stream()
+                .filter(queue -> node.registry().topic(queue.getTopic()).isPresent())
+                .filter(queue -> node.registry().queues().lacking(queue).isPresent())
+                .toList();
     }
 
     /** The registry's times count before this leader's first round, and when the rounds copy nothing any more. */

@@ -172,7 +172,9 @@ public final class Reversal {
                     + "\"; `quorate link describe` tells why");
         }
         boolean isBehind = node.time().millis() - other.getCopiedUntilMs() > LinkLeader.BEHIND_MILLIS;
-        if (isBehind && !other.getPromoted() && !request.getAcceptDifferences()) {
+        if (isBehind
+                && theirs.values().stream().anyMatch(topic -> topic.getPromotedMs() == 0)
+                && !request.getAcceptDifferences()) {
             obstacles.add(
                     "the link is not known to be within a minute of its source; `quorate link describe` tells why,"
                             + " and --accept-differences fences nevertheless");

@@ -138,7 +138,7 @@ record TopicSync(NodeContext node, Source source) {
         while (left.hasNext()) {
             Topic topic = left.next();
             Result<TopicSettings.Change> translated =
-                    settingsOf(selected, topic).flatMap(settings -> unlessKeptWouldWin(link, topic, settings));
+                    settingsOf(selected, topic).map(settings -> unlessKeptWouldWin(link, topic, settings, problems));
             if (translated instanceof Result.Refused<TopicSettings.Change> refused) {
                 problems.put(topic.name(), problem(topic, refused.refusal()));
             } else if (change(
@@ -159,8 +159,8 @@ record TopicSync(NodeContext node, Source source) {
     }
 
     /** A record that a reversal has kept could replace a value that the other cluster still has. */
-    private Result<TopicSettings.Change> unlessKeptWouldWin(
-            StoredLink link, Topic topic, TopicSettings.Change settings) {
+    private TopicSettings.Change unlessKeptWouldWin(
+            StoredLink link, Topic topic, TopicSettings.Change settings, Map<String, String> problems) {
         boolean hasKept = own(link, topic.name()).stream()
                 .flatMap(linked -> linked.getJoinsList().stream())
                 .anyMatch(join -> join.getKeptCount() > 0);
@@ -169,12 +169,17 @@ record TopicSync(NodeContext node, Source source) {
                 .filter(state -> !state.settings().asksForCompaction()
                         && settings.applyTo(state.settings()).asksForCompaction())
                 .isPresent();
-        return hasKept && becomesCompacted
-                ? new Result.Refused<>(
+        if (!hasKept || !becomesCompacted) {
+            return settings;
+        }
+        problems.put(
+                topic.name(),
+                problem(
+                        topic,
                         Refusal.of(
                                 Reason.CHANGE_REFUSED,
-                                "the source now compacts it, but one cluster has records that a reversal has kept; delete it here for a new copy"))
-                : new Result.Ok<>(settings);
+                                "the source now compacts it, but one cluster has records that a reversal has kept; delete it here for a new copy")));
+        return TopicSettings.Change.NONE;
     }
 
     /** A promotion runs a sync of its own, which may have created the topic a moment ago. */

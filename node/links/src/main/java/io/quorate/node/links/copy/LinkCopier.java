@@ -32,6 +32,8 @@ public final class LinkCopier {
     /** The wait of a fetch while others wait for its room, or will need its connection. */
     private static final int SHORT_WAIT_MILLIS = 20;
 
+    private static final long WATCH_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final NodeContext node;
     private final StoredLink link;
     private final Source source;
@@ -46,6 +48,8 @@ public final class LinkCopier {
 
     private boolean isDescribing;
     private boolean isAwake;
+    private boolean isWatching;
+    private long watchedNanos;
 
     /** No fetch begins before this time, which keeps the link's rate. */
     private long throttledUntilNanos;
@@ -56,6 +60,7 @@ public final class LinkCopier {
         this.source = source;
         this.room = room;
         this.throttledUntilNanos = nowNanos();
+        this.watchedNanos = nowNanos();
     }
 
     /** Call it several times a second, with the partitions to copy. That also ends their pauses. */
@@ -66,7 +71,29 @@ public final class LinkCopier {
         });
         led.forEach((name, topic) -> partitions.computeIfAbsent(
                 name.groupId(), first -> new PartitionCopier(node, name, topic, link.getFenced(), source, wake)));
+        watchEpochs();
         wake();
+    }
+
+    /** A Quorate serves a fetch with an older leader epoch, so no refusal tells of its election. But the rounds demand the new epoch. */
+    private void watchEpochs() {
+        if (isWatching || nowNanos() - watchedNanos < WATCH_NANOS) {
+            return;
+        }
+        watchedNanos = nowNanos();
+        Set<String> topics = new TreeSet<>();
+        partitions.values().stream()
+                .filter(PartitionCopier::isReady)
+                .forEach(each -> topics.add(each.name().topic()));
+        if (!topics.isEmpty()) {
+            isWatching = true;
+            source.describe(link.getSourceClusterId(), Optional.of(topics), result -> {
+                isWatching = false;
+                // The fetches report a source that fails.
+                result.ifOkOrElse(
+                        cluster -> partitions.values().forEach(each -> each.noteEpoch(cluster)), refusal -> {});
+            });
+        }
     }
 
     public List<PartitionReport> reports() {

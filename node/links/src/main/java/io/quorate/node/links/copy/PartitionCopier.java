@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The two checks hold for one leader epoch of the source and one connection, because a fetch is refused after either has
- * changed. The {@link LinkCopier} makes the calls, for many partitions at once. A partition of a fenced link only looks at
+ * changed, or {@link #noteEpoch} tells of it. The {@link LinkCopier} makes the calls, for many partitions at once. A partition of a fenced link only looks at
  * its log.
  *
  * <p>A partition that is behind makes one fetch early, while its last batches wait for their commit. The answer waits for that
@@ -138,6 +138,19 @@ final class PartitionCopier {
     void begin() {
         isFetchingEarly = isBusy;
         isBusy = true;
+    }
+
+    boolean isReady() {
+        return phase == Phase.READY;
+    }
+
+    /** After an election at the source, the checks are repeated when the present step ends. */
+    void noteEpoch(Cluster cluster) {
+        Topic found = cluster.topics().get(name.topic());
+        if (isReady() && found != null && name.partition() < found.partitions().size()) {
+            isChecked &= found.partitions().get(name.partition()).epoch()
+                    <= target().leader().epoch();
+        }
     }
 
     /** Whether batches wait for their commit. */

@@ -21,7 +21,7 @@ public final class GroupIds {
     /** A partition gets a further id only by a new copy. A checkpoint seldom rests for that many. */
     private static final int MAX_PER_PARTITION = 4;
 
-    private static final Pattern ID = Pattern.compile("[1-9][0-9]{0,17}");
+    private static final Pattern ID = Pattern.compile("[1-9][0-9]{0,14}");
 
     private GroupIds() {}
 

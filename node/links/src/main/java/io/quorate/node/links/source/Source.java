@@ -84,6 +84,10 @@ public final class Source {
         }
     }
 
+    public void listQueues(Consumer<Result<Set<String>>> answer) {
+        calls.orRefuse(onLoop(answer), open -> open.listQueues(onLoop(answer)));
+    }
+
     /** Answers with a warning if the source's send buffer is too small for its distance, as far as it tells. */
     public void findSlowness(Consumer<Optional<String>> answer) {
         Consumer<Result<Distance>> judged = onLoop(result -> answer.accept(

@@ -142,6 +142,11 @@ public interface SourceCalls extends AutoCloseable {
         answer.accept(new Result.Refused<>(NO_QUORATE));
     }
 
+    /** Names the source's queues or share groups. Those of a broker that has just started may be missing. */
+    default void listQueues(Consumer<Result<Set<String>>> answer) {
+        answer.accept(new Result.Ok<>(Set.of()));
+    }
+
     /** Measures the way to one broker. It is refused unless that broker tells its send buffer. */
     default void measure(Consumer<Result<Distance>> answer) {
         answer.accept(new Result.Refused<>(

@@ -213,6 +213,9 @@ public final class ModelSource {
     /** Gets each answer to a fetch, which it may hold back. */
     public Consumer<Runnable> deliverFetch = Runnable::run;
 
+    /** A Quorate does, unless its history has changed. */
+    public boolean servesOlderEpochs;
+
     /** Sees the offsets of each fetch when it is sent. */
     public Consumer<Collection<Long>> onFetch = offsets -> {};
 
@@ -300,7 +303,7 @@ public final class ModelSource {
             }
             Log log = topic.logs.get(target.partition().number());
             return log.hasLeader
-                            && log.epoch() == target.leader().epoch()
+                            && (log.epoch() == target.leader().epoch() || servesOlderEpochs)
                             && lostConnections == target.leader().lostConnections()
                     ? new Result.Ok<>(log)
                     : refused(Reason.NOT_LEADER);

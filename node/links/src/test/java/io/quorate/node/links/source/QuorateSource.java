@@ -140,7 +140,8 @@ public final class QuorateSource implements SourceCalls {
         }
         api.tail(nameOf(target), ReadConsistency.LEADER, tail -> {
             if (tail instanceof Result.Ok<Marks> marks
-                    && marks.value().generation() == target.leader().epoch()) {
+                    && // Unlike Kafka, the real listener serves an older epoch.
+                    marks.value().generation() >= target.leader().epoch()) {
                 work.run(target, api, marks.value(), done);
             } else {
                 done.accept(refused(Reason.NOT_LEADER));

@@ -384,12 +384,17 @@ class LinkTest {
         linked.assertEqual("orders", 0);
     }
 
-    @Test
+    @ParameterizedTest(name = "after {0} ms")
+    @ValueSource(ints = {0, 500, 1_000, 1_500})
     @DisplayName(
-            "names no later time and is not promoted while a fetch hangs at a leader that its source has lost with records")
-    void hangingFetch() {
+            "names no later time and is not promoted while a fetch hangs at a leader that its source has lost with records:")
+    void hangingFetch(int delayMillis) {
         orders.append("a", "b");
         linked.follow();
+        // Another leader here would check the source anew, and halt.
+        cluster.awaitLastingLeaders();
+        linked.awaitCopied();
+        cluster.run(delayMillis);
         List<Runnable> hanging = new ArrayList<>();
         source.deliverFetch = hanging::add;
         cluster.await("a fetch that hangs", () -> !hanging.isEmpty());
@@ -404,6 +409,22 @@ class LinkTest {
         source.deliverFetch = Runnable::run;
         hanging.forEach(Runnable::run);
         linked.awaitTrouble("has lost copied records");
+    }
+
+    @Test
+    @DisplayName("goes on and is promoted after an election at its source for which no fetch is refused")
+    void unnoticedElection() {
+        source.servesOlderEpochs = true;
+        orders.append("a");
+        linked.follow();
+        cluster.awaitLastingLeaders();
+        linked.awaitCopied();
+
+        orders.elect();
+        cluster.run(5_000);
+
+        linked.awaitCopied();
+        linked.promote(request -> request);
     }
 
     @Test

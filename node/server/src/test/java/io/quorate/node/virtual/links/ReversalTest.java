@@ -7,7 +7,6 @@ import static io.quorate.node.virtual.links.TwoRegions.append;
 import static io.quorate.node.virtual.links.TwoRegions.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterView;
@@ -16,6 +15,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.queue.QueueCatalog;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.queues.api.QueueAdminApi;
 import io.quorate.node.virtual.SecuredCluster;
@@ -36,6 +36,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -175,6 +176,17 @@ class ReversalTest {
     }
 
     @Test
+    @DisplayName("does not take a link for behind whose topics were promoted by name long ago")
+    void promotedByName() {
+        west.promote(request -> request.addTopics("orders").addTopics("table"));
+        regions.run(61_000);
+
+        regions.reverse(west).finish();
+
+        assertEquals(OptionalLong.empty(), write(east, ORDERS, "refused"));
+    }
+
+    @Test
     @DisplayName("fences nothing while the link lacks a topic, which a new leader names without the source")
     void missingTopic() {
         west.cluster.topic("taken");
@@ -241,7 +253,7 @@ class ReversalTest {
     }
 
     @Test
-    @DisplayName("lets no compaction follow in a topic with kept records")
+    @DisplayName("lets no compaction follow in a topic with kept records, but its new partitions")
     void keptAndCompacted() {
         split(0);
         regions.reverseAndKeep(west).finish();
@@ -253,12 +265,13 @@ class ReversalTest {
                                 0,
                                 VirtualCluster.valueOf(
                                         TopicSettings.Change.NONE.with(Map.of("cleanup.policy", "compact"))),
-                                0,
+                                3,
                                 0,
                                 done))
                 .value();
 
         east.awaitTrouble("delete it here for a new copy");
+        regions.awaitCopied(east);
         assertFalse(VirtualCluster.valueOf(east.cluster.metadataLeader().api().topic("orders"))
                 .settings()
                 .asksForCompaction());
@@ -279,7 +292,8 @@ class ReversalTest {
     }
 
     @Test
-    @DisplayName("leaves each side with other group ids than the other, and with that side's as its partners")
+    @DisplayName(
+            "leaves the copy with higher group ids than its first source, and each side with the other's as its partners")
     void partners() {
         regions.reverse(west).finish();
         regions.awaitCopied(east);
@@ -287,7 +301,7 @@ class ReversalTest {
         for (TopicPartition each : TwoRegions.PARTITIONS) {
             ClusterView.PartitionView first = viewOf(east, each);
             ClusterView.PartitionView second = viewOf(west, each);
-            assertNotEquals(first.groupId(), second.groupId());
+            assertTrue(first.groupId() < second.groupId());
             assertEquals(List.of(second.groupId()), first.partners());
             assertEquals(List.of(first.groupId()), second.partners());
         }
@@ -456,6 +470,30 @@ class ReversalTest {
                 mail.pairs().map(QueueDefinition.Pair::startOffset).toList());
         assertEquals(idOf(east, "orders"), mail.pairsOf("orders").get(0).groupId());
         assertEquals(Set.of("local"), replaced.topics().keySet());
+    }
+
+    @Test
+    @DisplayName("warns if a queue has no room for the topic that it has copied anew, until the queue has that again")
+    void queueWithoutRoom() {
+        createQueue("mail", "orders");
+        split(0);
+        TwoRegions.Command command = regions.reverse(west);
+        while (east.cluster.metadataLeader().api().topic("orders") instanceof Result.Ok) {
+            assertFalse(command.step());
+        }
+        List<String> others = IntStream.range(0, QueueCatalog.MAX_TOPICS_PER_QUEUE)
+                .mapToObj(number -> "t" + number)
+                .toList();
+        others.forEach(topic -> east.cluster.create(topic, 1, 1, 0).value());
+        this.<QueueDefinition>askQueues((admin, answer) -> admin.subscribe("mail", others, answer));
+        command.finish();
+
+        east.awaitTrouble("a limit keeps that out");
+        east.cluster.await("the warning", () -> warningsOf(east).contains("its queues lack"));
+
+        east.cluster.delete("t0");
+        this.<QueueDefinition>askQueues((admin, answer) -> admin.subscribe("mail", List.of("orders"), answer));
+        east.cluster.await("the end of the warning", () -> !warningsOf(east).contains("its queues lack"));
     }
 
     private void createQueue(String queue, String topic) {
