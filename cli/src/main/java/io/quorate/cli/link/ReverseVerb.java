@@ -226,7 +226,7 @@ final class ReverseVerb extends ClientVerb {
      */
     private void settle(List<Uncopied> topics, QuorateClient here, QuorateClient source) {
         if (confirmed.containsAll(topics)) {
-            topics.forEach(topic -> source.admin().deleteTopic(topic.name()));
+            topics.forEach(source.links()::deleteUncopied);
             return;
         }
         UncopiedRecords records =

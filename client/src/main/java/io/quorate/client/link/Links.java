@@ -53,6 +53,12 @@ public interface Links {
      */
     ReversalStatus previewReverse(String link, Links source, Reversal reversal);
 
+    /**
+     * Deletes a topic that a reversal has fenced in this cluster, which then copies it anew. Fails as CHANGE_REFUSED if that fence has
+     * ended, because the topic may have further records then.
+     */
+    void deleteUncopied(ReversalStatus.Uncopied topic);
+
     /** Deletes a link whose topics are all promoted, and keeps those. Returns false if there was no such link. */
     boolean delete(String link);
 }

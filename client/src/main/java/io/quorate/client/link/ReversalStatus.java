@@ -11,12 +11,14 @@ public final class ReversalStatus {
     public static final class Uncopied {
         private final String name;
         private final long groupId;
+        private final long fence;
         private final boolean mayStay;
         private final List<Range> partitions;
 
-        public Uncopied(String name, long groupId, boolean mayStay, List<Range> partitions) {
+        public Uncopied(String name, long groupId, long fence, boolean mayStay, List<Range> partitions) {
             this.name = name;
             this.groupId = groupId;
+            this.fence = fence;
             this.mayStay = mayStay;
             this.partitions = List.copyOf(partitions);
         }
@@ -28,6 +30,11 @@ public final class ReversalStatus {
         /** That of partition 0 at the source. */
         public long groupId() {
             return groupId;
+        }
+
+        /** The number of the topic's fence. A later fence has another. */
+        public long fence() {
+            return fence;
         }
 
         /** Whether the records lie in the hole of a forced promotion, and the topic is not compacted. */
@@ -45,13 +52,14 @@ public final class ReversalStatus {
             return other instanceof Uncopied that
                     && name.equals(that.name)
                     && groupId == that.groupId
+                    && fence == that.fence
                     && mayStay == that.mayStay
                     && partitions.equals(that.partitions);
         }
 
         @Override
         public int hashCode() {
-            return Objects.hash(name, groupId, mayStay, partitions);
+            return Objects.hash(name, groupId, fence, mayStay, partitions);
         }
     }
 
@@ -102,8 +110,8 @@ public final class ReversalStatus {
     }
 
     /**
-     * The reversal waits for these topics. Save their records. Then name each in {@link Reversal#withKept}, or delete it at the
-     * source, which copies it anew.
+     * The reversal waits for these topics. Save their records. Then name each in {@link Reversal#withKept}, or give it to {@link
+     * Links#deleteUncopied} of the source.
      */
     public List<Uncopied> uncopied() {
         return uncopied;

@@ -112,10 +112,13 @@ final class ReverseCommand {
             repeat("keep " + topic.getName());
         } else {
             kept.remove(topic);
-            this.<Boolean>ask(source, (node, answer) -> node.deleteTopic(topic.getName(), 0, answer), deleted -> {
-                source.cluster.sightings.met(RareState.REVERSAL_COPIED_ANEW);
-                repeat("deleted " + topic.getName());
-            });
+            this.<Boolean>ask(
+                    source,
+                    (node, answer) -> node.deleteTopic(topic.getName(), topic.getGroupId(), topic.getFence(), answer),
+                    deleted -> {
+                        source.cluster.sightings.met(RareState.REVERSAL_COPIED_ANEW);
+                        repeat("deleted " + topic.getName());
+                    });
         }
     }
 

@@ -259,16 +259,16 @@ public final class ClusterAdmin implements AsyncAdmin {
         DeleteTopicRequest.Builder request = DeleteTopicRequest.newBuilder().setTopic(topic);
         return describe(topic, what)
                 .thenApply(ClusterAdmin::groupId)
-                .thenCompose(id -> MetadataRoute.change(
-                        cluster,
-                        what,
-                        TopicServiceGrpc.getDeleteTopicMethod(),
-                        request.setGroupId(id).build()))
+                .thenCompose(id -> delete(what, request.setGroupId(id).build()));
+    }
+
+    CompletableFuture<Void> delete(String what, DeleteTopicRequest request) {
+        return MetadataRoute.change(cluster, what, TopicServiceGrpc.getDeleteTopicMethod(), request)
                 .exceptionallyCompose(
                         error -> mayBeOurs(error, Kind.UNKNOWN_TOPIC) || mayBeOurs(error, Kind.TOPIC_RECREATED)
                                 ? completedFuture(DeleteTopicResponse.getDefaultInstance())
                                 : failedFuture(error))
-                .thenRun(() -> notes.run(() -> cluster.deleted(topic)));
+                .thenRun(() -> notes.run(() -> cluster.deleted(request.getTopic())));
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.quorate.client.link.ReversalStatus;
 import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.CreateLinkResponse;
 import io.quorate.v1.DeleteLinkRequest;
+import io.quorate.v1.DeleteTopicRequest;
 import io.quorate.v1.DescribeLinkRequest;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkSelection;
@@ -185,7 +186,11 @@ public final class LinkCalls implements Links {
 
     private static ReversalStatus.Uncopied uncopied(UncopiedTopic topic) {
         return new ReversalStatus.Uncopied(
-                topic.getName(), topic.getGroupId(), topic.getMayStay(), ranges(topic.getPartitionsList()));
+                topic.getName(),
+                topic.getGroupId(),
+                topic.getFence(),
+                topic.getMayStay(),
+                ranges(topic.getPartitionsList()));
     }
 
     private static List<ReversalStatus.Range> ranges(List<UncopiedTopic.Range> ranges) {
@@ -198,11 +203,23 @@ public final class LinkCalls implements Links {
         UncopiedTopic.Builder message = UncopiedTopic.newBuilder()
                 .setName(topic.name())
                 .setGroupId(topic.groupId())
+                .setFence(topic.fence())
                 .setMayStay(topic.mayStay());
         topic.partitions().forEach(range -> message.addPartitionsBuilder()
                 .setFromOffset(range.fromOffset())
                 .setNextOffset(range.nextOffset()));
         return message.build();
+    }
+
+    @Override
+    public void deleteUncopied(ReversalStatus.Uncopied topic) {
+        String what = "deletion of topic '" + topic.name() + "'";
+        DeleteTopicRequest request = DeleteTopicRequest.newBuilder()
+                .setTopic(topic.name())
+                .setGroupId(topic.groupId())
+                .setFence(topic.fence())
+                .build();
+        calls.await(what, () -> new ClusterAdmin(cluster).delete(what, request));
     }
 
     @Override

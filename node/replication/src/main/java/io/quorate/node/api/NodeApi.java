@@ -134,8 +134,15 @@ public interface NodeApi {
         alterTopic(topic, groupId, settings, partitions, replicationFactor, List.of(), answer);
     }
 
-    /** @param groupId the expected group id of partition 0; 0 matches any */
-    void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer);
+    /**
+     * @param groupId the expected group id of partition 0; 0 matches any
+     * @param fence the number of a reversal's fence that must still hold; 0 demands none
+     */
+    void deleteTopic(String topic, long groupId, long fence, Consumer<Result<Boolean>> answer);
+
+    default void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer) {
+        deleteTopic(topic, groupId, 0, answer);
+    }
 
     /**
      * Changes nodes or placements. The metadata leader answers once the change has started, or if it is already done.

@@ -280,6 +280,17 @@ public final class LinkTable {
                 .or(() -> known == null ? whyNotCreated(link) : Optional.empty());
     }
 
+    /** @param number that of the fence which must still hold; 0 demands none */
+    public Optional<Refusal> checkFence(String name, long number) {
+        return number == 0
+                        || topic(name)
+                                .filter(topic -> isCopied(topic) && numberOf(topic) == number)
+                                .isPresent()
+                ? Optional.empty()
+                : refused("the fence of topic \"" + name + "\" has ended, so it may have records that are not saved;"
+                        + " if this cluster is still to follow, run the reversal again");
+    }
+
     private boolean isFinished(StoredLink link) {
         return link.getPromoted() && topicsOf(link.getName()).stream().noneMatch(topic -> isLinked(topic.getTopic()));
     }

@@ -231,13 +231,22 @@ public sealed interface Change {
     /**
      * @param groupId the expected group id of partition 0; 0 matches any
      * @param ends of the partitions that were archived for the deletion. Only a restore reads them
+     * @param fence the number of the fence that must still hold; 0 demands none
      */
-    record DeleteTopic(String topic, long groupId, List<End> ends) implements Change {
+    record DeleteTopic(String topic, long groupId, List<End> ends, long fence) implements Change {
         /** The last archived entry of a partition. */
         public record End(long groupId, long term, long index) {}
 
         public DeleteTopic(String topic, long groupId) {
             this(topic, groupId, List.of());
+        }
+
+        public DeleteTopic(String topic, long groupId, List<End> ends) {
+            this(topic, groupId, ends, 0);
+        }
+
+        public DeleteTopic withFence(long number) {
+            return new DeleteTopic(topic, groupId, ends, number);
         }
 
         @Override

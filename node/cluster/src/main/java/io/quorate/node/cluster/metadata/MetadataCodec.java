@@ -146,7 +146,8 @@ public final class MetadataCodec {
                 yield command.setDeleteTopic(DeleteTopicCommand.newBuilder()
                         .setTopic(delete.topic())
                         .setGroupId(delete.groupId())
-                        .addAllEnds(archivedEndsOf(delete)));
+                        .addAllEnds(archivedEndsOf(delete))
+                        .setFence(delete.fence()));
             }
         };
     }
@@ -297,7 +298,8 @@ public final class MetadataCodec {
                 new Change.DeleteTopic(
                         command.getDeleteTopic().getTopic(),
                         command.getDeleteTopic().getGroupId(),
-                        endsOf(command.getDeleteTopic().getEndsList()));
+                        endsOf(command.getDeleteTopic().getEndsList()),
+                        command.getDeleteTopic().getFence());
             case ALTER_TOPIC -> alteration(command.getAlterTopic());
             case CHANGE_LINKS -> new Change.Links(new LinkChange(command.getChangeLinks()));
             case LINK_TOPIC -> {

@@ -444,7 +444,9 @@ public final class TopicChanges {
     }
 
     public void deleteTopic(Change.DeleteTopic delete, Consumer<Outcome> answer) {
-        Optional<Refusal> refusal = TopicName.checkChangeable(delete.topic()).or(whyNotLeading);
+        Optional<Refusal> refusal = TopicName.checkChangeable(delete.topic())
+                .or(whyNotLeading)
+                .or(() -> delete.fence() == 0 ? Optional.empty() : features.whyNotOn(Feature.LINKS, "links"));
         if (refusal.isPresent()) {
             answer.accept(new Outcome.Refused(refusal.get()));
         } else {

@@ -175,9 +175,10 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
         if (topic == null) {
             return new Outcome.Refused(PartitionRefusals.unknownTopic(delete.topic()));
         }
-        Optional<Refusal> wrongGroup = checkGroupId(topic, delete.groupId());
-        if (wrongGroup.isPresent()) {
-            return new Outcome.Refused(wrongGroup.get());
+        Optional<Refusal> refusal = checkGroupId(topic, delete.groupId())
+                .or(() -> registry.links().checkFence(topic.name(), delete.fence()));
+        if (refusal.isPresent()) {
+            return new Outcome.Refused(refusal.get());
         }
         return registry.remove(topic);
     }

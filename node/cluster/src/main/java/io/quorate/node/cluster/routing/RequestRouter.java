@@ -261,9 +261,9 @@ public final class RequestRouter implements NodeApi {
     }
 
     @Override
-    public void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer) {
-        Consumer<Change.DeleteTopic> delete =
-                change -> metadata.topicChanges().deleteTopic(change, outcomeTo(answer, outcome -> true));
+    public void deleteTopic(String topic, long groupId, long fence, Consumer<Result<Boolean>> answer) {
+        Consumer<Change.DeleteTopic> delete = change ->
+                metadata.topicChanges().deleteTopic(change.withFence(fence), outcomeTo(answer, outcome -> true));
         gate.change(answer, () -> services.find(Backups.class)
                 .ifPresentOrElse(
                         backups -> backups.beforeDeletion(topic, groupId, delete),

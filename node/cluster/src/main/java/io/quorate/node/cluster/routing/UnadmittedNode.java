@@ -115,7 +115,7 @@ public record UnadmittedNode(
     }
 
     @Override
-    public void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer) {
+    public void deleteTopic(String topic, long groupId, long fence, Consumer<Result<Boolean>> answer) {
         answer.accept(refused());
     }
 

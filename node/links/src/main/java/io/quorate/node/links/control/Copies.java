@@ -28,22 +28,25 @@ import java.util.stream.IntStream;
  *
  * @param reports by group id; a partition without a leader is missing
  */
-public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> reports) {
+public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, PartitionReport> reports) {
     public static final ProtobufKind<CopyReportRequest, CopyReport> REPORT =
             new ProtobufKind<>(61, CopyReportRequest.parser(), CopyReport.parser());
 
     /** One partition of a linked topic. */
-    record Copy(Partition partition, long groupId, Optional<PartitionReport> report) {
+    record Copy(Partition partition, long groupId, long askedNanos, Optional<PartitionReport> report) {
         boolean isHalted() {
             return report.filter(PartitionReport::isHalted).isPresent();
         }
 
         /**
          * Whether it has all before this offset of the source in that state. The leader here may still wait for a fetch from a leader
-         * that the source has lost, and so know nothing of an election that has lost records.
+         * that the source has lost, and so know nothing of an election that has lost records. A source that is built anew may even
+         * repeat the epoch. Only a later fetch shows that the ends belong to the checked history.
          */
         boolean hasReached(SourceState source, long offset) {
-            return hasReached(offset) && report.orElseThrow().checkedEpoch() >= source.epochOf(partition);
+            return hasReached(offset)
+                    && report.orElseThrow().checkedEpoch() >= source.epochOf(partition)
+                    && report.orElseThrow().checkAgeNanos() <= askedNanos - source.readNanos();
         }
 
         /** Whether it has all before this offset of the history that its leader has last checked. */
@@ -75,6 +78,7 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
                 .collect(Collectors.toCollection(ArrayList::new));
         up.add(node.self());
         Map<Long, PartitionReport> reports = new TreeMap<>();
+        long askedNanos = node.loop().clock().nanoTime();
         int[] open = {up.size()};
         CopyReportRequest request = CopyReportRequest.newBuilder().setLink(link).build();
         up.forEach(asked -> node.questions().askWhileConnected(asked, REPORT.question(request), result -> {
@@ -86,7 +90,7 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
                                     (one, other) -> one.generation() >= other.generation() ? one : other)),
                     silent -> {});
             if (--open[0] == 0) {
-                node.loop().execute(() -> then.accept(new Copies(node.registry(), reports)));
+                node.loop().execute(() -> then.accept(new Copies(node.registry(), askedNanos, reports)));
             }
         }));
     }
@@ -103,6 +107,7 @@ public record Copies(MetadataStateMachine registry, Map<Long, PartitionReport> r
                     return new Copy(
                             new Partition(topic.getTopic(), number),
                             groupId,
+                            askedNanos,
                             Optional.ofNullable(reports.get(groupId))
                                     .filter(report -> report.number() == LinkTable.numberOf(topic)));
                 })

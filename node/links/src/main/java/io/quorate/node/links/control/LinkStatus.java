@@ -68,7 +68,7 @@ final class LinkStatus {
 
     LinkStatus(NodeContext node) {
         this.node = node;
-        this.copies = new Copies(node.registry(), Map.of());
+        this.copies = new Copies(node.registry(), 0, Map.of());
     }
 
     Optional<SourceState> source() {

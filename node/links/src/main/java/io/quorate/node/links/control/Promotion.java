@@ -82,8 +82,8 @@ final class Promotion {
                             QUIET_MILLIS,
                             () -> leader.readSource(again -> again.orRefuse(
                                     answer,
-                                    second -> copyUsers(
-                                            () -> leader.askCopies(copies -> decide(first, second, copies))))))));
+                                    second -> copyUsers(() -> leader.askCopies(
+                                            copies -> decide(first, second.knownSince(first), copies))))))));
         }));
     }
 

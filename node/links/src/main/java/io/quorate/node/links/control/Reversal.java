@@ -8,6 +8,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.link.StandbyRule;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.groups.api.CopiedOffsets;
@@ -292,8 +293,10 @@ public final class Reversal {
 
     /** Empty if the other cluster has all that this topic has. */
     private Optional<UncopiedTopic> uncopied(StoredLinkedTopic topic, List<Copies.Copy> own, LinkedTopic promoted) {
-        UncopiedTopic.Builder uncopied =
-                UncopiedTopic.newBuilder().setName(topic.getTopic()).setGroupId(topic.getGroupId());
+        UncopiedTopic.Builder uncopied = UncopiedTopic.newBuilder()
+                .setName(topic.getTopic())
+                .setGroupId(topic.getGroupId())
+                .setFence(LinkTable.numberOf(topic));
         boolean fits = !promoted.getMayDiffer() && own.size() <= promoted.getPartitionsCount();
         boolean hasMore = false;
         for (Copies.Copy copy : own) {

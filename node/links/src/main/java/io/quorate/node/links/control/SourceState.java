@@ -28,11 +28,13 @@ import java.util.function.Consumer;
  * group, and also the output that was written before the group's commit.
  *
  * @param startMillis the source had committed nothing else by this time
+ * @param readNanos the ends were known by this time of the node's clock
  * @param copied the topics whose groups were read
  * @param ends lacks the partitions without a leader
  */
 record SourceState(
         long startMillis,
+        long readNanos,
         List<StoredLinkedTopic> copied,
         List<Group> groups,
         Cluster cluster,
@@ -59,8 +61,13 @@ record SourceState(
                                     cluster.topics().values().stream()
                                             .flatMap(Source::targetsOf)
                                             .toList(),
-                                    ends -> answer.accept(new Result.Ok<>(
-                                            new SourceState(startMillis, copied, groups, cluster, ends)))));
+                                    ends -> answer.accept(new Result.Ok<>(new SourceState(
+                                            startMillis,
+                                            node.loop().clock().nanoTime(),
+                                            copied,
+                                            groups,
+                                            cluster,
+                                            ends)))));
                     source.describe(link.getSourceClusterId(), Optional.of(all), described -> {
                         if (described.isRefusedAs(Reason.PERMISSION_DENIED) && !needed.equals(all)) {
                             // The source may have withdrawn its rules for a promoted topic.
@@ -105,6 +112,11 @@ record SourceState(
         lower.replaceAll((partition, result) -> result.map(own -> later.knownEnds(partition)
                 .filter(now -> now.highWatermark() < own.highWatermark())
                 .orElse(own)));
-        return new SourceState(startMillis, copied, groups, cluster, lower);
+        return new SourceState(startMillis, readNanos, copied, groups, cluster, lower);
+    }
+
+    /** For a caller that demands the same ends in both states. The copies then need no fetch after the second reading. */
+    SourceState knownSince(SourceState earlier) {
+        return new SourceState(startMillis, earlier.readNanos, copied, groups, cluster, ends);
     }
 }

@@ -174,8 +174,14 @@ public final class LinkCopier {
             offsets.put(each.target(), each.fetchOffset());
             moveToEnd(each);
         }
+        long sentNanos = nowNanos();
         source.fetch(offsets, maxBytes, isInTheWay ? SHORT_WAIT_MILLIS : WAIT_MILLIS, answers -> {
             openFetches.merge(broker, -1, Integer::sum);
+            for (PartitionCopier each : ready) {
+                if (Source.answerFor(each.partition(), answers) instanceof Result.Ok) {
+                    each.noteAnsweredFetch(sentNanos);
+                }
+            }
             deliver(ready, answers, takenBytes);
         });
     }

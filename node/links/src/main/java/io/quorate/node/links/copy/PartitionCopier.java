@@ -84,6 +84,9 @@ final class PartitionCopier {
     /** Whether both checks have passed for the {@link #target}. */
     private boolean isChecked;
 
+    /** If they have, they held at this time. A fetch that hangs hides that the connection is lost. */
+    private long confirmedNanos;
+
     /** The end of the batches that wait for their commit, if the source has more. An early fetch begins there. */
     private OptionalLong earlyOffset = OptionalLong.empty();
 
@@ -112,6 +115,7 @@ final class PartitionCopier {
         this.source = source;
         this.onIdle = onIdle;
         this.pausedUntilNanos = node.loop().clock().nanoTime();
+        this.confirmedNanos = pausedUntilNanos;
     }
 
     GroupName name() {
@@ -153,6 +157,10 @@ final class PartitionCopier {
         }
     }
 
+    void noteAnsweredFetch(long sentNanos) {
+        confirmedNanos = sentNanos;
+    }
+
     /** Whether batches wait for their commit. */
     boolean isCommitting() {
         return isCommitting;
@@ -190,6 +198,7 @@ final class PartitionCopier {
                         false,
                         isChecked && trouble.isEmpty(),
                         target == null ? LinkState.NO_EPOCH : target.leader().epoch(),
+                        node.loop().clock().nanoTime() - confirmedNanos,
                         known.state().missedOffsets(),
                         isHalted,
                         trouble));

@@ -19,6 +19,7 @@ public record PartitionReport(
         boolean isReleased,
         boolean isChecked,
         int checkedEpoch,
+        long checkAgeNanos,
         long missedOffsets,
         boolean isHalted,
         String trouble) {
@@ -40,6 +41,7 @@ public record PartitionReport(
                     .setReleased(each.isReleased)
                     .setChecked(each.isChecked)
                     .setCheckedEpoch(each.checkedEpoch)
+                    .setCheckAgeNanos(each.checkAgeNanos)
                     .setMissedOffsets(each.missedOffsets)
                     .setHalted(each.isHalted)
                     .setTrouble(each.trouble.isEmpty() ? 0 : Math.max(0, texts.indexOf(each.trouble)) + 1);
@@ -58,6 +60,7 @@ public record PartitionReport(
                         each.getReleased(),
                         each.getChecked(),
                         each.getCheckedEpoch(),
+                        each.getCheckAgeNanos(),
                         each.getMissedOffsets(),
                         each.getHalted(),
                         each.getTrouble() == 0 ? "" : report.getTroubles(each.getTrouble() - 1)))

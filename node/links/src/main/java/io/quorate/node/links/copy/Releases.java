@@ -79,6 +79,7 @@ public final class Releases {
                         false,
                         LinkState.NO_EPOCH,
                         0,
+                        0,
                         false,
                         ""))));
         return reports;

@@ -142,6 +142,7 @@ public final class TopicGrpcService extends TopicServiceGrpc.TopicServiceImplBas
                 .deleteTopic(
                         request.getTopic(),
                         Requests.number("group_id", request.getGroupId()),
+                        request.getFence(),
                         Answers.to(client, deleted -> DeleteTopicResponse.getDefaultInstance())));
     }
 }

@@ -389,15 +389,8 @@ class LinkTest {
     @DisplayName(
             "names no later time and is not promoted while a fetch hangs at a leader that its source has lost with records:")
     void hangingFetch(int delayMillis) {
-        orders.append("a", "b");
-        linked.follow();
-        // Another leader here would check the source anew, and halt.
-        cluster.awaitLastingLeaders();
-        linked.awaitCopied();
-        cluster.run(delayMillis);
-        List<Runnable> hanging = new ArrayList<>();
-        source.deliverFetch = hanging::add;
-        cluster.await("a fetch that hangs", () -> !hanging.isEmpty());
+        followTwoRecords(delayMillis);
+        List<Runnable> hanging = hangFetches();
 
         orders.electUncleanly(1);
         orders.append("x");
@@ -409,6 +402,59 @@ class LinkTest {
         source.deliverFetch = Runnable::run;
         hanging.forEach(Runnable::run);
         linked.awaitTrouble("has lost copied records");
+    }
+
+    @Test
+    @DisplayName(
+            "names no later time and is not promoted while a fetch hangs at a source that is built anew with the same epoch")
+    void builtAnewUnnoticed() {
+        followTwoRecords(0);
+        hangFetches();
+
+        orders.cutAt(1);
+        orders.append("x");
+        long builtMillis = cluster.currentTimeMillis();
+        cluster.run(3_000);
+
+        assertTrue(linked.describe().getCopiedUntilMs() <= builtMillis);
+        assertTrue(linked.obstacles().contains("orders/0"));
+    }
+
+    @ParameterizedTest(name = "after {0} ms")
+    @ValueSource(ints = {0, 500, 1_000, 1_500})
+    @DisplayName(
+            "names no later time for a topic while a leader that its source has lost with records answers its fetches:")
+    void deposedLeader(int delayMillis) {
+        source.servesOlderEpochs = true;
+        followTwoRecords(delayMillis);
+
+        orders.electUncleanly(1);
+        orders.append("x");
+        long electedMillis = cluster.currentTimeMillis();
+
+        for (int step = 0; step < 50; step++) {
+            cluster.run(100);
+            LinkDescription link = linked.describe();
+            assertTrue(link.getCopiedUntilMs() <= electedMillis
+                    || link.getTopics(0).getState() != LinkedTopic.State.STATE_FOLLOWING);
+        }
+        linked.awaitTrouble("has lost copied records");
+    }
+
+    private void followTwoRecords(int thenMillis) {
+        orders.append("a", "b");
+        linked.follow();
+        // Another leader here would check the source anew, and halt.
+        cluster.awaitLastingLeaders();
+        linked.awaitCopied();
+        cluster.run(thenMillis);
+    }
+
+    private List<Runnable> hangFetches() {
+        List<Runnable> hanging = new ArrayList<>();
+        source.deliverFetch = hanging::add;
+        cluster.await("a fetch that hangs", () -> !hanging.isEmpty());
+        return hanging;
     }
 
     @Test

@@ -35,6 +35,7 @@ import io.quorate.v1.LinkSelection;
 import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.UncopiedTopic;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordCursor;
 import java.util.List;
@@ -221,6 +222,11 @@ final class LinkedCluster {
             assertTrue(cluster.nowMillis() < untilMillis, state.toString());
             cluster.run(200);
         }
+    }
+
+    Answer<Boolean> deleteUncopied(UncopiedTopic topic) {
+        return cluster.askMetadataLeader("the deletion of " + topic.getName(), (leader, answer) -> leader.api()
+                .deleteTopic(topic.getName(), topic.getGroupId(), topic.getFence(), answer));
     }
 
     Answer<Boolean> delete() {

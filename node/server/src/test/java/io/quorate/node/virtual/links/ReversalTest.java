@@ -27,6 +27,7 @@ import io.quorate.v1.LinkDescription;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.ReverseLinkRequest;
 import io.quorate.v1.ReverseLinkResponse;
+import io.quorate.v1.UncopiedTopic;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -212,6 +213,26 @@ class ReversalTest {
         east.cluster.delete("table");
 
         assertHas(risksOf(east), "begins at offset 0: table");
+    }
+
+    @ParameterizedTest(name = "fenced again: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("deletes no saved topic that has taken writes since, because its fence was ended by force:")
+    void lateDeletion(boolean isFencedAgain) {
+        split(0);
+        fenceEast();
+        UncopiedTopic saved =
+                regions.reverse(west).askSource(west.describe()).value().getUncopied(0);
+        assertEquals("orders", saved.getName());
+
+        east.promote(request -> request.setForce(true));
+        long offset = append(east, ORDERS, "not saved");
+        if (isFencedAgain) {
+            fenceEast();
+        }
+
+        assertHas(east.deleteUncopied(saved).refusal().message(), "the fence of topic \"orders\" has ended");
+        assertEquals("not saved", east.records("orders", 0).get(offset));
     }
 
     @Test

@@ -178,7 +178,7 @@ final class TwoRegions {
                 kept.add(topic);
             }
             if (!keep || (!topic.getMayStay() && kept.indexOf(topic) < kept.size() - 1)) {
-                source.cluster.delete(topic.getName());
+                source.deleteUncopied(topic);
             }
         }
 

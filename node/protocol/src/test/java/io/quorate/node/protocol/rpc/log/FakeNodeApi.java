@@ -215,7 +215,7 @@ class FakeNodeApi implements NodeApi {
     }
 
     @Override
-    public void deleteTopic(String topic, long groupId, Consumer<Result<Boolean>> answer) {
+    public void deleteTopic(String topic, long groupId, long fence, Consumer<Result<Boolean>> answer) {
         answer.accept(answer(true));
     }
 
