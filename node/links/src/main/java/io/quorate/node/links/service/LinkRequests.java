@@ -66,32 +66,48 @@ final class LinkRequests implements LinkApi {
                 .setMaxBytesPerSecond(request.getMaxBytesPerSecond())
                 .setStandby(request.getStandby())
                 .build();
-        whenLeading(
-                answer,
-                () -> plan(
-                        link,
-                        result -> result.orRefuse(answer, plan -> {
-                            StoredLink planned = link.toBuilder()
-                                    .setSourceClusterId(plan.getSourceClusterId())
-                                    .build();
-                            Optional<Refusal> refusal = node.registry().links().whyNotCreated(planned);
-                            boolean exists = node.registry().links().find(link.getName()) instanceof Result.Ok;
-                            if (refusal.isPresent()) {
-                                answer.accept(new Result.Refused<>(refusal.get()));
-                            } else if (exists || request.getDryRun() || plan.getProblemsCount() > 0) {
-                                answer.accept(new Result.Ok<>(
-                                        plan.toBuilder().setCreated(exists).build()));
-                            } else {
-                                node.metadata()
-                                        .changeLinks(
-                                                new LinkChange(ChangeLinksCommand.newBuilder()
-                                                        .setCreate(planned)
-                                                        .build()),
-                                                created -> answer.accept(created.map(done -> plan.toBuilder()
-                                                        .setCreated(true)
-                                                        .build())));
-                            }
-                        })));
+        whenLeading(answer, () -> {
+            boolean existed = exists(link);
+            plan(
+                    link,
+                    result -> result.orRefuse(answer, plan -> {
+                        if (existed && !exists(link)) {
+                            // The plan has taken the topics of the deleted link for its own.
+                            create(request, answer);
+                        } else {
+                            carryOut(
+                                    link.toBuilder()
+                                            .setSourceClusterId(plan.getSourceClusterId())
+                                            .build(),
+                                    plan,
+                                    request.getDryRun(),
+                                    answer);
+                        }
+                    }));
+        });
+    }
+
+    private void carryOut(
+            StoredLink link, CreateLinkResponse plan, boolean isDryRun, Consumer<Result<CreateLinkResponse>> answer) {
+        Optional<Refusal> refusal = node.registry().links().whyNotCreated(link);
+        if (refusal.isPresent()) {
+            answer.accept(new Result.Refused<>(refusal.get()));
+        } else if (exists(link) || isDryRun || plan.getProblemsCount() > 0) {
+            answer.accept(
+                    new Result.Ok<>(plan.toBuilder().setCreated(exists(link)).build()));
+        } else {
+            LinkChange change = new LinkChange(
+                    ChangeLinksCommand.newBuilder().setCreate(link).build());
+            node.metadata()
+                    .changeLinks(
+                            change,
+                            created -> answer.accept(created.map(
+                                    done -> plan.toBuilder().setCreated(true).build())));
+        }
+    }
+
+    private boolean exists(StoredLink link) {
+        return node.registry().links().find(link.getName()) instanceof Result.Ok;
     }
 
     private void plan(StoredLink link, Consumer<Result<CreateLinkResponse>> answer) {

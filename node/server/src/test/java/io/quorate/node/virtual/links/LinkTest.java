@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
@@ -24,6 +25,7 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.CreateLinkResponse;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkSelection;
@@ -34,6 +36,7 @@ import io.quorate.v1.PromoteLinkResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -624,7 +627,7 @@ class LinkTest {
     }
 
     @ParameterizedTest(name = "{0} ms after the request")
-    @ValueSource(ints = {1_000, 1_100, 1_200, 1_300, 1_400})
+    @ValueSource(ints = {600, 700, 800, 900, 1_000, 1_100, 1_200, 1_300, 1_400})
     @DisplayName("keeps no deleted offset that a slow round brings during the promotion:")
     void slowRound(int delayMillis) {
         orders.append("a");
@@ -649,6 +652,32 @@ class LinkTest {
         linked.promote(request -> request);
 
         assertEquals(Map.of(), linked.offsets("gone"));
+    }
+
+    @Test
+    @DisplayName("is not created by a plan that took the topics for its own, if it is deleted meanwhile")
+    void deletedWhilePlanned() {
+        linked.follow();
+        linked.promote(request -> request);
+        List<Runnable> held = new ArrayList<>();
+        source.deliverGroups = held::add;
+        source.create("late", 1);
+        List<Result<CreateLinkResponse>> answers = new ArrayList<>();
+        CreateLinkRequest again = CreateLinkRequest.newBuilder()
+                .setLink(LinkedCluster.LINK)
+                .setSelection(LinkedCluster.ALL)
+                .build();
+        VirtualCluster.valueOf(cluster.metadataLeader().api().service(LinkApi.class))
+                .create(again, answers::add);
+        cluster.await("the plan's last calls", () -> !held.isEmpty());
+
+        assertTrue(linked.delete().value());
+        source.deliverGroups = Runnable::run;
+        held.forEach(Runnable::run);
+        cluster.await("the answer", () -> !answers.isEmpty());
+
+        assertHas(VirtualCluster.valueOf(answers.get(0)).toString(), "this cluster has a topic of that name");
+        assertEquals(Optional.empty(), linked.find());
     }
 
     @Test
