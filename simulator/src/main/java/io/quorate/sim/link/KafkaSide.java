@@ -46,6 +46,9 @@ final class KafkaSide {
     /** Whether the producers leave their transactions open when they stop. */
     private final boolean leavesOpen;
 
+    /** The mean number of steps by which the marker of an output may follow that of its group. */
+    private final int markerSteps;
+
     /** The longest way of a call without faults. */
     private final int usualMillis;
 
@@ -71,6 +74,7 @@ final class KafkaSide {
         tombstoneMillis = cluster.any(List.of(1_500, 3_000, 86_400_000));
         hasMembers = cluster.oneIn(2);
         leavesOpen = cluster.oneIn(3);
+        markerSteps = cluster.any(List.of(6, 24));
         usualMillis = cluster.any(List.of(20, 20, 100));
         source.oneWayMillis = usualMillis;
         int kind = prng.nextInt(6);
@@ -179,7 +183,7 @@ final class KafkaSide {
                 source.groups.computeIfAbsent(Processor.GROUP, first -> new ModelSource.ModelGroup());
         group.hasMembers = hasMembers && !isStopped;
         if (!markers.isEmpty()) {
-            if (cluster.oneIn(markers.size() == 1 && !group.hasStaged ? 6 : 1)) {
+            if (cluster.oneIn(markers.size() == 1 && !group.hasStaged ? markerSteps : 1)) {
                 markers.remove(prng.nextInt(markers.size())).run();
             }
             return;

@@ -60,6 +60,10 @@ final class Move {
     private final Map<TopicPartition, Map<Long, Row>> acknowledged = new TreeMap<>();
 
     private final Set<String> deletedHere = new TreeSet<>();
+
+    /** The group ids of those topics. Such a deletion may take effect long after its command. */
+    private final Set<Long> deletedIds = new TreeSet<>();
+
     private boolean isPromoting;
     private long firstPromotionMillis = Long.MAX_VALUE;
     private boolean hasForced;
@@ -91,7 +95,8 @@ final class Move {
         region.faults.start();
         if (!cluster.oneIn(5)) {
             region.await("the link", creation(), CreateLinkResponse::getCreated);
-            work(cluster.prng.nextInt(2_000));
+            // A link needs three rounds until it promises anything for the application.
+            work(cluster.prng.nextInt(2_000) + (kafka.hasApplication() && cluster.oneIn(2) ? 4_000 : 0));
         }
         int disasterAt = cluster.oneIn(3) ? 2 : 1;
         for (int left = 2 + cluster.prng.nextInt(2); left > 0; left--) {
@@ -233,11 +238,20 @@ final class Move {
     }
 
     private void copyAnew(String topic) {
-        deletedHere.add(topic);
-        region.<Boolean>command(
-                "delete " + topic,
-                (node, answer) -> node.deleteTopic(topic, 0, answer),
-                result -> region.metIf(result instanceof Result.Ok, RareState.HALTED_TOPIC_DELETED));
+        groupIdOf(topic).ifPresent(groupId -> {
+            deletedHere.add(topic);
+            deletedIds.add(groupId);
+            region.<Boolean>command(
+                    "delete " + topic,
+                    (node, answer) -> node.deleteTopic(topic, groupId, answer),
+                    result -> region.metIf(result instanceof Result.Ok, RareState.HALTED_TOPIC_DELETED));
+        });
+    }
+
+    private Optional<Long> groupIdOf(String topic) {
+        return cluster.registry()
+                .flatMap(registry -> registry.topic(topic))
+                .map(found -> found.partitions().get(0).groupId());
     }
 
     /** The operator may overlook a producer, which may also wake up in the midst of the promotion. */
@@ -398,7 +412,8 @@ final class Move {
     /** A restored topic has the records and the holes of the copy, and no link. */
     private void checkRestoredTopic(SourceLog source) {
         TopicPartition name = source.partition;
-        if (region.call(cluster.up(), ReadLog.of(name)) instanceof Result.Ok<ReadLog> before) {
+        if (groupIdOf(name.topic()).filter(id -> !deletedIds.contains(id)).isPresent()
+                && region.call(cluster.up(), ReadLog.of(name)) instanceof Result.Ok<ReadLog> before) {
             TopicPartition restored = new TopicPartition(disasters.restoreTopic(name.topic()), name.partition());
             region.await("an append to " + restored, appending(restored, newRow()));
             ReadLog log = region.await("a read of " + restored, ReadLog.of(restored));
