@@ -15,14 +15,18 @@ import io.quorate.client.QuorateClient;
 import io.quorate.client.TopicOptions;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.link.LinkConfig;
 import io.quorate.client.security.IssuerSettings;
 import io.quorate.client.security.NamespaceChange;
 import io.quorate.manual.MonitoringFiles;
+import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
 import io.quorate.wire.oidc.TestIssuer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -54,13 +58,15 @@ class MonitoringLiveTest {
 
     @Test
     @DisplayName("has data for each panel and alert, and raises the right alerts as the nodes are killed one by one")
-    void outage(@TempDir Path directory, @TempDir Path archive) throws Exception {
+    void outage(@TempDir Path directory, @TempDir Path archive, @TempDir Path sources) throws Exception {
         Map<String, String> settings = new HashMap<>(LiveCluster.SLOW_TICKS);
         settings.put("QUORATE_LOG_FORMAT", "json");
         settings.put("QUORATE_LOG_RETENTION_CHECK_INTERVAL_MS", "500");
         settings.put("QUORATE_ARCHIVE_URL", archive.toString());
         settings.put("QUORATE_ARCHIVE_INTERVAL_MS", "2000");
-        try (LiveCluster nodes = LiveCluster.startWithHttp(directory, 3, settings);
+        settings.put("QUORATE_LINKS_SOURCES_DIR", sources.toString());
+        try (TestCluster source = TestCluster.start(TestClusterConfig.ofNodes(1));
+                LiveCluster nodes = LiveCluster.startWithHttp(directory, 3, settings);
                 Prometheus scraper = new Prometheus(
                         directory,
                         nodes.nodes().stream()
@@ -68,6 +74,9 @@ class MonitoringLiveTest {
                                 .toList())) {
             cluster = nodes;
             prometheus = scraper;
+            Files.writeString(
+                    sources.resolve("old.properties"),
+                    "bootstrap.servers=" + source.node(1).kafkaAddress());
 
             killLeaderUnderLoad();
             killOneMore();
@@ -85,6 +94,7 @@ class MonitoringLiveTest {
             client.namespaces().create("shop.", NamespaceChange.NONE);
             IssuerSettings issuer = IssuerSettings.NONE.withUrl("corp").withAudience("quorate");
             client.issuers().add("corp", issuer.withKeys(new TestIssuer().keySet()));
+            client.links().create("old", LinkConfig.NONE.withAllTopics(true));
             client.admin().createTopic("one-copy", 3, 1);
             client.admin()
                     .createTopic(
