@@ -60,7 +60,7 @@ class GrpcListsTest {
 
     // The node parses this many messages and elements. The rest of a request takes a few.
     private static final int MAX_PARTS = 16_384 - 8;
-    private static final int MAX_PARTS_OF_APPENDS = 65_536 - 8;
+    private static final int MAX_PARTS_OF_LARGE = 65_536 - 8;
 
     private static final Set<Status.Code> FAILURES =
             Set.of(Status.Code.INTERNAL, Status.Code.UNKNOWN, Status.Code.DEADLINE_EXCEEDED);
@@ -121,6 +121,18 @@ class GrpcListsTest {
         row("CreateLink selection.prefixes", 100, "link: 'old'");
         row("CreateLink selection.excluded_topics", 12_000, "link: 'old' selection { all_topics: true }");
         row("PromoteLink topics", 12_000, "link: 'old'");
+        row("PromoteLink fence.topics", 12_000, "link: 'old'");
+        String link =
+                "link { name: 'old' cluster_id: 'other' source_cluster_id: 'lists' topics { name: 'orders' } selection { %s } }";
+        row("ReverseLink link.selection.topics", 12_000, link.formatted(""));
+        row("ReverseLink link.selection.prefixes", 100, link.formatted(""));
+        for (String list : List.of(
+                "link.selection.excluded_topics", "link.troubles", "link.topics", "link.missing_topics", "kept")) {
+            row("ReverseLink " + list, 12_000, link.formatted("all_topics: true"));
+        }
+        for (String list : List.of("link.topics.partitions", "link.topics.partitions.kept", "kept.partitions")) {
+            row("ReverseLink " + list, 48_000, link.formatted("all_topics: true"));
+        }
         row("CreateTopic settings", 100, "topic: 'new' settings { key: 'retention.ms' value: '1000' }");
         row("CreateTopic assignments", 1_000, "topic: 'new' assignments { node_ids: 1 }");
         row("CreateTopic assignments.node_ids", 9, "topic: 'new' assignments { node_ids: 1 }");
@@ -236,7 +248,8 @@ class GrpcListsTest {
         Message model = valid.remove(valid.size() - 1);
 
         call(method, valid, filled(model, path, Math.min(WARM_UP_SIZE, row.limit()), true));
-        for (int size : List.of(row.limit(), name.contains("Append") ? MAX_PARTS_OF_APPENDS : MAX_PARTS)) {
+        for (int size :
+                List.of(row.limit(), name.matches(".*Append.*|ReverseLink.*") ? MAX_PARTS_OF_LARGE : MAX_PARTS)) {
             for (boolean inSequence : List.of(true, false)) {
                 Message request = filled(model, path, size, inSequence);
                 String what = name + ", " + size + (inSequence ? " in sequence" : " equal");

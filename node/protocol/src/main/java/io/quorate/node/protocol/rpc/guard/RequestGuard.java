@@ -32,6 +32,7 @@ import io.quorate.node.seam.Clock;
 import io.quorate.v1.AppendRequest;
 import io.quorate.v1.AppendSessionRequest;
 import io.quorate.v1.MultiAppendRequest;
+import io.quorate.v1.ReverseLinkRequest;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,10 +51,11 @@ public final class RequestGuard {
     /** Above the limits of the services, which name the field that has too many elements. */
     private static final int MAX_PARTS = 1 << 14;
 
-    private static final int MAX_PARTS_OF_APPENDS = 1 << 16;
+    private static final int MAX_PARTS_OF_LARGE = 1 << 16;
 
-    private static final Set<Class<?>> APPENDS =
-            Set.of(AppendRequest.class, AppendSessionRequest.class, MultiAppendRequest.class);
+    /** A reversal describes all topics and partitions of its link. */
+    private static final Set<Class<?>> LARGE =
+            Set.of(AppendRequest.class, AppendSessionRequest.class, MultiAppendRequest.class, ReverseLinkRequest.class);
 
     /** A peer's stream asks for this many frames at once, so it needs no room of {@link ReadAhead}. */
     private static final int PEER_FRAMES_AHEAD = 64;
@@ -183,7 +185,7 @@ public final class RequestGuard {
 
         private Parser(PrototypeMarshaller<Q> type) {
             this.type = type;
-            this.maxParts = APPENDS.contains(type.getMessageClass()) ? MAX_PARTS_OF_APPENDS : MAX_PARTS;
+            this.maxParts = LARGE.contains(type.getMessageClass()) ? MAX_PARTS_OF_LARGE : MAX_PARTS;
         }
 
         @Override
