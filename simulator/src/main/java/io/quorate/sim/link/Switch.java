@@ -343,8 +343,11 @@ final class Switch {
     }
 
     private void force(Region region, LinkDescription link) {
+        boolean isUncovered = !link.getPromoted() && !Region.covers(link, Processor.TOPICS);
+        // After an earlier force, a reversal may have deleted the input here, and with it the group's only offset.
+        isGroupCopied &= !(hasForced && isUncovered);
         hasForced = true;
-        mayLackOutputs |= !link.getPromoted() && !Region.covers(link, Processor.TOPICS);
+        mayLackOutputs |= isUncovered;
         region.command(
                 "promote --force",
                 Region.promotion(PromoteLinkRequest.newBuilder().setForce(true)),
