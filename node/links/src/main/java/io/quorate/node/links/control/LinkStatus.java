@@ -25,6 +25,9 @@ import java.util.stream.Stream;
 final class LinkStatus {
     static final String MISSED = "the source has deleted records before they were copied";
 
+    static final String UNCONFIRMED =
+            "the source has not answered a recent fetch, so the copy may differ; check the network and the link's rate";
+
     /** A round that has waited for this long names its reason. */
     private static final long NOTED_WAIT_MILLIS = 5_000;
 
@@ -163,7 +166,9 @@ final class LinkStatus {
                                     if (waitedMillis >= NOTED_WAIT_MILLIS
                                             && copy.trouble().isEmpty()
                                             && !copy.hasReached(goal, ends.highWatermark())) {
-                                        why.add(copy.partition(), whyBehind(copy));
+                                        why.add(
+                                                copy.partition(),
+                                                copy.hasReached(ends.highWatermark()) ? UNCONFIRMED : whyBehind(copy));
                                     }
                                 },
                                 refusal -> why.add(copy.partition(), refusal.message()));

@@ -261,7 +261,11 @@ final class Promotion {
                 && ends.filter(known -> copy.hasReached(source, known.highWatermark())
                                 && copy.nextOffset() == known.highWatermark())
                         .isEmpty()) {
-            return copy.trouble().or(() -> Optional.of("the copy has not reached the end of the source yet"));
+            boolean isAtEnd =
+                    ends.filter(known -> copy.hasReached(known.highWatermark())).isPresent();
+            return copy.trouble()
+                    .or(() -> Optional.of(
+                            isAtEnd ? LinkStatus.UNCONFIRMED : "the copy has not reached the end of the source yet"));
         }
         return copy.report()
                 .filter(report -> report.missedOffsets() > 0 && !request.getAcceptDifferences())

@@ -115,8 +115,10 @@ record SourceState(
         return new SourceState(startMillis, readNanos, copied, groups, cluster, lower);
     }
 
-    /** For a caller that demands the same ends in both states. The copies then need no fetch after the second reading. */
+    /** For a caller that demands the same ends in both states. If the leaders are the same too, the copies need no later fetch. */
     SourceState knownSince(SourceState earlier) {
-        return new SourceState(startMillis, earlier.readNanos, copied, groups, cluster, ends);
+        return cluster.topics().equals(earlier.cluster.topics())
+                ? new SourceState(startMillis, earlier.readNanos, copied, groups, cluster, ends)
+                : this;
     }
 }

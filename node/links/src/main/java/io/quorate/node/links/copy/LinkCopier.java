@@ -51,7 +51,7 @@ public final class LinkCopier {
     private boolean isWatching;
     private long watchedNanos;
 
-    /** No fetch begins before this time, which keeps the link's rate. */
+    /** Only quiet partitions fetch before this time, which keeps the link's rate. Rounds and promotions wait for their answers. */
     private long throttledUntilNanos;
 
     public LinkCopier(NodeContext node, StoredLink link, Source source, FetchRoom room) {
@@ -115,9 +115,11 @@ public final class LinkCopier {
         needing(Phase.NEW).forEach(PartitionCopier::look);
         describe();
         check();
+        boolean isThrottled = nowNanos() - throttledUntilNanos < 0;
         Map<Integer, List<PartitionCopier>> byBroker = new LinkedHashMap<>();
         partitions.values().stream()
                 .filter(each -> each.needs(Phase.UNCOMPARED) || each.needs(Phase.READY))
+                .filter(each -> !isThrottled || each.isQuiet())
                 .forEach(each -> byBroker.computeIfAbsent(each.target().leader().broker(), first -> new ArrayList<>())
                         .add(each));
         byBroker.forEach(this::fetch);
@@ -160,9 +162,7 @@ public final class LinkCopier {
         int maxBytes = fetchBytes(ready.stream().anyMatch(PartitionCopier::isBehind));
         // The first batch of an answer may exceed its limit.
         long takenBytes = Math.max(maxBytes, largestBatchBytes(ready));
-        if (openFetches.getOrDefault(broker, 0) == FETCHES_PER_BROKER
-                || nowNanos() - throttledUntilNanos < 0
-                || !room.take(takenBytes, wake)) {
+        if (openFetches.getOrDefault(broker, 0) == FETCHES_PER_BROKER || !room.take(takenBytes, wake)) {
             return;
         }
         boolean isLast = openFetches.merge(broker, 1, Integer::sum) == FETCHES_PER_BROKER;
@@ -178,8 +178,8 @@ public final class LinkCopier {
         source.fetch(offsets, maxBytes, isInTheWay ? SHORT_WAIT_MILLIS : WAIT_MILLIS, answers -> {
             openFetches.merge(broker, -1, Integer::sum);
             for (PartitionCopier each : ready) {
-                if (Source.answerFor(each.partition(), answers) instanceof Result.Ok) {
-                    each.noteAnsweredFetch(sentNanos);
+                if (Source.answerFor(each.partition(), answers) instanceof Result.Ok<Fetched> fetched) {
+                    each.noteAnsweredFetch(sentNanos, fetched.value());
                 }
             }
             deliver(ready, answers, takenBytes);

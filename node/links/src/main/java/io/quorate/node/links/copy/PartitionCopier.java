@@ -77,6 +77,7 @@ final class PartitionCopier {
     private Phase phase = Phase.NEW;
     private boolean isBusy;
     private boolean isCommitting;
+    private boolean isQuiet;
     private long pausedUntilNanos;
     private LinkProgress progress = new LinkProgress(LinkState.NONE, 0, 0, 0);
     private @Nullable Target target;
@@ -157,8 +158,14 @@ final class PartitionCopier {
         }
     }
 
-    void noteAnsweredFetch(long sentNanos) {
+    void noteAnsweredFetch(long sentNanos, Fetched fetched) {
         confirmedNanos = sentNanos;
+        isQuiet = fetched.pieces().isEmpty() && fetched.ends().stableOffset() <= progress.nextOffset();
+    }
+
+    /** Whether the source had nothing new at the last fetch. */
+    boolean isQuiet() {
+        return isQuiet;
     }
 
     /** Whether batches wait for their commit. */

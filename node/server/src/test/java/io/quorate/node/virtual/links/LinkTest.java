@@ -420,7 +420,29 @@ class LinkTest {
         cluster.run(3_000);
 
         assertTrue(linked.describe().getCopiedUntilMs() <= builtMillis);
-        assertTrue(linked.obstacles().contains("orders/0"));
+        assertHas(linked.obstacles(), "has not answered a recent fetch");
+        linked.awaitTrouble("has not answered a recent fetch");
+    }
+
+    @Test
+    @DisplayName("promotes a quiet topic at the first attempt while its rate holds back another topic")
+    void quietBesideThrottled() {
+        // Each node keeps the rate by itself, so each must lead one of these.
+        List<ModelSource.Log> busy = source.create("busy", 6).logs;
+        assertTrue(linked.create(request -> request.setMaxBytesPerSecond(10))
+                .value()
+                .getCreated());
+        cluster.awaitLastingLeaders();
+        linked.awaitCopied();
+
+        busy.forEach(log -> log.append("x".repeat(1_000)));
+        cluster.run(2_000);
+
+        assertEquals(
+                List.of(),
+                linked.tryPromotion(request -> request.addTopics("orders"))
+                        .value()
+                        .getObstaclesList());
     }
 
     @ParameterizedTest(name = "after {0} ms")
