@@ -72,6 +72,7 @@ final class KafkaSide {
         source.batchRecords = cluster.any(List.of(1, 3, 20));
         source.fetchBytes = cluster.any(List.of(1_500, 4_000, 1 << 20));
         tombstoneMillis = cluster.any(List.of(1_500, 3_000, 86_400_000));
+        source.cleansLastOffset = cluster.oneIn(3);
         hasMembers = cluster.oneIn(2);
         leavesOpen = cluster.oneIn(3);
         markerSteps = cluster.any(List.of(6, 24));

@@ -288,7 +288,7 @@ public final class LinkTable {
                                 .isPresent()
                 ? Optional.empty()
                 : refused("the fence of topic \"" + name + "\" has ended, so it may have records that are not saved;"
-                        + " if this cluster is still to follow, run the reversal again");
+                        + " if this cluster is still to follow, run the reversal again, which stops its writes anew");
     }
 
     private boolean isFinished(StoredLink link) {

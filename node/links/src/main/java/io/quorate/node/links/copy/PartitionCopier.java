@@ -58,6 +58,9 @@ final class PartitionCopier {
     /** A broker that has just started may give answers that look like a changed history. */
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    /** A source that is short of memory, or reads from its tier, may send nothing for a while. */
+    private static final long EMPTY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     enum Phase {
         NEW,
         UNPLACED,
@@ -78,6 +81,10 @@ final class PartitionCopier {
     private boolean isBusy;
     private boolean isCommitting;
     private boolean isQuiet;
+
+    /** Whether an earlier partition of the last fetch has got batches. Only the first such partition surely gets one. */
+    private boolean mayLackRoom;
+
     private long pausedUntilNanos;
     private LinkProgress progress = new LinkProgress(LinkState.NONE, 0, 0, 0);
     private @Nullable Target target;
@@ -158,8 +165,9 @@ final class PartitionCopier {
         }
     }
 
-    void noteAnsweredFetch(long sentNanos, Fetched fetched) {
+    void noteAnsweredFetch(long sentNanos, Fetched fetched, boolean isAfterBatches) {
         confirmedNanos = sentNanos;
+        mayLackRoom = isAfterBatches;
         isQuiet = fetched.pieces().isEmpty() && fetched.ends().stableOffset() <= progress.nextOffset();
     }
 
@@ -321,8 +329,7 @@ final class PartitionCopier {
         if (fetched.pieces().isEmpty()) {
             onFreed.run();
             if (fetched.ends().stableOffset() > offset) {
-                // Other partitions have filled the fetch.
-                goTo(Phase.UNCOMPARED);
+                onNothingSent(fetched.ends());
             } else {
                 // A new leader of the source may not know yet how far its log is committed.
                 onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + offset + " yet"));
@@ -397,7 +404,8 @@ final class PartitionCopier {
         long startOffset = fetched.ends().startOffset();
         if (fetched.pieces().isEmpty()) {
             onFreed.run();
-            trim(startOffset);
+            Ends ends = fetched.ends();
+            trim(startOffset, ends.stableOffset() > progress.nextOffset() ? () -> onNothingSent(ends) : this::goOn);
             return;
         }
         isCommitting = true;
@@ -413,22 +421,40 @@ final class PartitionCopier {
             result.ifOkOrElse(
                     now -> {
                         progress = now;
-                        trim(startOffset);
+                        trim(startOffset, this::goOn);
                     },
                     this::onOwnRefusal);
         });
     }
 
-    private void trim(long startOffset) {
-        Runnable goOn = () -> {
-            trouble = "";
-            endStall();
-            goTo(isChecked ? Phase.READY : Phase.NEW);
-        };
+    private void trim(long startOffset, Runnable then) {
         if (startOffset > progress.startOffset()) {
-            step(new LinkStep.Trim(number(), startOffset), goOn);
+            step(new LinkStep.Trim(number(), startOffset), then);
         } else {
-            goOn.run();
+            then.run();
+        }
+    }
+
+    private void goOn() {
+        trouble = "";
+        endStall();
+        goTo(isChecked ? Phase.READY : Phase.NEW);
+    }
+
+    /**
+     * A log of Kafka may end in a hole, which no batch passes. An empty answer does not prove a hole, so the copy skips nothing.
+     */
+    private void onNothingSent(Ends ends) {
+        if (stalledSinceNanos.isEmpty()) {
+            trouble = "";
+        }
+        if (mayLackRoom || noteStall() < EMPTY_NANOS) {
+            goTo(isChecked || phase == Phase.UNCOMPARED ? phase : Phase.NEW);
+        } else if (phase == Phase.UNCOMPARED && isCompacted()) {
+            onChecked();
+        } else {
+            stall("the source sends nothing from offset " + fetchOffset() + " on, though its log ends at "
+                    + ends.stableOffset() + "; if compaction has removed its last records, append one there");
         }
     }
 
@@ -452,7 +478,7 @@ final class PartitionCopier {
         } else if (phase == Phase.UNCOMPARED) {
             onChecked();
         } else {
-            trim(ends.startOffset());
+            trim(ends.startOffset(), this::goOn);
         }
     }
 
@@ -467,11 +493,16 @@ final class PartitionCopier {
 
     private void stall(String why) {
         isChecked = false;
-        long nowNanos = node.loop().clock().nanoTime();
-        stalledSinceNanos = OptionalLong.of(stalledSinceNanos.orElse(nowNanos));
-        isHalted = nowNanos - stalledSinceNanos.getAsLong() >= STALL_NANOS;
+        isHalted = noteStall() >= STALL_NANOS;
         trouble = why;
         pause(isHalted ? LONG_PAUSE_MILLIS : PAUSE_MILLIS);
+    }
+
+    /** Returns how long the stall has lasted. */
+    private long noteStall() {
+        long nowNanos = node.loop().clock().nanoTime();
+        stalledSinceNanos = OptionalLong.of(stalledSinceNanos.orElse(nowNanos));
+        return nowNanos - stalledSinceNanos.getAsLong();
     }
 
     private void endStall() {

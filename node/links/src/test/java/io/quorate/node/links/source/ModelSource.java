@@ -137,14 +137,19 @@ public final class ModelSource {
                     entry -> entry.kind == Kind.COMMITTED && entry.offset < latest.getOrDefault(entry.key, 0L));
         }
 
-        /** Removes the tombstones from before this time, and the records that they replace. The last offset stays, as in Kafka. */
+        /** Removes the tombstones from before this time, and the records that they replace. */
         public void expireTombstones(long beforeMillis) {
             clean();
-            long end = Math.min(stable(), next - 1);
+            long end = Math.min(stable(), cleansLastOffset ? next : next - 1);
             entries.removeIf(entry -> entry.kind == Kind.COMMITTED
                     && entry.value.isEmpty()
                     && entry.millis < beforeMillis
                     && entry.offset < end);
+        }
+
+        /** Whether no fetch can reach the end. */
+        public boolean endsInHole() {
+            return (entries.isEmpty() ? start : entries.get(entries.size() - 1).offset + 1) < next;
         }
 
         public List<Entry> committed() {
@@ -215,6 +220,9 @@ public final class ModelSource {
 
     /** A Quorate does, unless its history has changed. */
     public boolean servesOlderEpochs;
+
+    /** The cleaner of an older Kafka may; see KAFKA-17076. */
+    public boolean cleansLastOffset;
 
     /** Sees the offsets of each fetch when it is sent. */
     public Consumer<Collection<Long>> onFetch = offsets -> {};

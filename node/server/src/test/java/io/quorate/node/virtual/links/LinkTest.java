@@ -425,6 +425,28 @@ class LinkTest {
     }
 
     @Test
+    @DisplayName("is not promoted if its source is built anew, with the same end, between the promotion's two readings")
+    void builtAnewDuringPromotion() {
+        followTwoRecords(0);
+        Answer<PromoteLinkResponse> promotion = new Answer<>();
+        VirtualCluster.valueOf(cluster.metadataLeader().api().service(LinkApi.class))
+                .promote(
+                        PromoteLinkRequest.newBuilder()
+                                .setLink(LinkedCluster.LINK)
+                                .build(),
+                        promotion::take);
+        // The last fetch that is answered begins after the first reading.
+        cluster.run(550);
+        source.deliverFetch = hanging -> {};
+        cluster.run(350);
+
+        rebuild(source, "a", "x");
+
+        cluster.await("the answer", promotion::isThere);
+        assertHas(promotion.value().getObstaclesList().toString(), "has not answered a recent fetch");
+    }
+
+    @Test
     @DisplayName("promotes a quiet topic at the first attempt while its rate holds back another topic")
     void quietBesideThrottled() {
         // Each node keeps the rate by itself, so each must lead one of these.
