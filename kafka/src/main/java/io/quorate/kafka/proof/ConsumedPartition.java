@@ -59,7 +59,9 @@ record ConsumedPartition(KafkaConsumer<byte[], byte[]> consumer, TopicPartition 
                     if (position > before) {
                         movedNanos = System.nanoTime();
                     } else if (Duration.ofNanos(System.nanoTime() - movedNanos).compareTo(timeout) > 0) {
-                        throw new IOException("the read of the source has stalled at offset " + position);
+                        throw new IOException(
+                                "the read of the source has stalled at offset " + position + " of " + until
+                                        + "; check its quotas, or append a record there if compaction has removed its last ones");
                     }
                 }
                 ConsumerRecord<byte[], byte[]> record = polled.hasNext() ? polled.next() : null;

@@ -65,8 +65,6 @@ final class CopyChecker {
                 region.cluster.sightings.met(RareState.LINK_HALTED);
                 Violation.require(
                         logs.stream().anyMatch(SourceLog::hasChanged)
-                                || (logs.stream().anyMatch(log -> log.log().endsInHole())
-                                        && summary.contains("sends nothing from offset"))
                                 || (breaks > 0 && summary.contains("promoted before a recovery")),
                         Invariant.CHANGED_HISTORY_HALTS,
                         "the source has lost nothing of %s, but: %s",

@@ -5,6 +5,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.links.source.ModelSource;
 import io.quorate.node.links.source.ModelSource.Kind;
 import io.quorate.raft.Prng;
+import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.recovery.UncheckedCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -168,6 +169,13 @@ final class KafkaSide {
         }
     }
 
+    void appendAfterHole(SourceLog log) {
+        cluster.sightings.met(RareState.SOURCE_ENDED_IN_HOLE);
+        cluster.note(0, "Kafka: the operator appends to " + log.partition);
+        String name = "v" + values++;
+        log.add(Kind.COMMITTED, name, Row.padded(name, prng));
+    }
+
     private void cleanUp(SourceLog log) {
         if (log.isCompacted) {
             log.log().expireTombstones(cluster.wallMillis() - tombstoneMillis);
@@ -251,7 +259,7 @@ final class KafkaSide {
             changeHistory(log);
             return true;
         }
-        switch (prng.nextInt(12)) {
+        switch (prng.nextInt(13)) {
             case 0, 1 -> {
                 note(log.partition + " has a new leader");
                 log.log().elect();
@@ -279,6 +287,10 @@ final class KafkaSide {
                     note("a new partition");
                     grow(EVENTS);
                 }
+            }
+            case 9 -> {
+                note("its fetches bring nothing");
+                source.isSlowToRead = true;
             }
             default -> {
                 note("it is slow");
@@ -336,6 +348,7 @@ final class KafkaSide {
 
     void endFaults() {
         source.isDown = false;
+        source.isSlowToRead = false;
         answerNewFetches();
         hanging.forEach(Runnable::run);
         hanging.clear();

@@ -353,7 +353,7 @@ final class Move {
             answers.add(result);
             if (result instanceof Result.Ok<PromoteLinkResponse> state) {
                 region.note("> promote: " + state.value().getObstaclesList());
-                cureGroup(state.value().getObstaclesList());
+                cure(state.value().getObstaclesList());
                 accepts[0] |= state.value().getObstaclesList().toString().contains("--accept-differences");
                 return state.value().getDone();
             }
@@ -394,7 +394,7 @@ final class Move {
         LinkDescription link = found.get();
         checker.check(link);
         checker.checkGroup();
-        cureGroup(link.getTroublesList());
+        cure(link.getTroublesList());
         return link.getTopicsList().stream().allMatch(topic -> switch (topic.getState()) {
             case STATE_FOLLOWING -> link.getCopiedUntilMs() > calmMillis;
             case STATE_HALTED, STATE_PROMOTED -> true;
@@ -402,8 +402,12 @@ final class Move {
         });
     }
 
-    /** A recovery may lose a promotion, and keep the group that the application has used since. */
-    private void cureGroup(List<String> troubles) {
+    private void cure(List<String> troubles) {
+        kafka.logs.values().stream()
+                .filter(log -> log.log().endsInHole()
+                        && troubles.toString().contains(log.partition + ": the source sends nothing"))
+                .forEach(kafka::appendAfterHole);
+        // A recovery may lose a promotion, and keep the group that the application has used since.
         if (firstPromotionMillis < breakMillis && troubles.toString().contains("delete the group here")) {
             region.command("delete the group", Processor.deletion(), any -> {});
         }

@@ -26,7 +26,7 @@ final class LinkStatus {
     static final String MISSED = "the source has deleted records before they were copied";
 
     static final String UNCONFIRMED =
-            "the source has not answered a recent fetch, so the copy may differ; check the network and the link's rate";
+            "no recent fetch has confirmed the copy, so it may differ; if that lasts, check the network and the link's rate";
 
     /** A round that has waited for this long names its reason. */
     private static final long NOTED_WAIT_MILLIS = 5_000;

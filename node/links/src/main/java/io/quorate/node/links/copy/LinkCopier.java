@@ -177,11 +177,11 @@ public final class LinkCopier {
         long sentNanos = nowNanos();
         source.fetch(offsets, maxBytes, isInTheWay ? SHORT_WAIT_MILLIS : WAIT_MILLIS, answers -> {
             openFetches.merge(broker, -1, Integer::sum);
-            boolean hasBatches = false;
+            boolean mayBeFull = false;
             for (PartitionCopier each : ready) {
                 if (Source.answerFor(each.partition(), answers) instanceof Result.Ok<Fetched> fetched) {
-                    each.noteAnsweredFetch(sentNanos, fetched.value(), hasBatches);
-                    hasBatches |= !fetched.value().pieces().isEmpty();
+                    each.noteAnsweredFetch(sentNanos, fetched.value(), mayBeFull);
+                    mayBeFull |= !fetched.value().pieces().isEmpty();
                 }
             }
             deliver(ready, answers, takenBytes);

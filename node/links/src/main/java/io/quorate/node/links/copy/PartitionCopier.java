@@ -58,7 +58,10 @@ final class PartitionCopier {
     /** A broker that has just started may give answers that look like a changed history. */
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A source that is short of memory, or reads from its tier, may send nothing for a while. */
+    /**
+     * Empty answers are a trouble after this long. A log of Kafka may end in a hole, which no batch passes. But a source that is only
+     * slow gives the same answers, so the copy neither skips nor halts.
+     */
     private static final long EMPTY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     enum Phase {
@@ -82,8 +85,8 @@ final class PartitionCopier {
     private boolean isCommitting;
     private boolean isQuiet;
 
-    /** Whether an earlier partition of the last fetch has got batches. Only the first such partition surely gets one. */
-    private boolean mayLackRoom;
+    /** How long fetches in a row have brought nothing, though they had room and the source has more. */
+    private long emptyNanos;
 
     private long pausedUntilNanos;
     private LinkProgress progress = new LinkProgress(LinkState.NONE, 0, 0, 0);
@@ -165,9 +168,14 @@ final class PartitionCopier {
         }
     }
 
-    void noteAnsweredFetch(long sentNanos, Fetched fetched, boolean isAfterBatches) {
+    /** @param mayBeFull whether an earlier partition of that fetch has got batches */
+    void noteAnsweredFetch(long sentNanos, Fetched fetched, boolean mayBeFull) {
         confirmedNanos = sentNanos;
-        mayLackRoom = isAfterBatches;
+        if (!fetched.pieces().isEmpty() || fetched.ends().stableOffset() <= fetchOffset()) {
+            emptyNanos = 0;
+        } else if (!mayBeFull) {
+            emptyNanos += node.loop().clock().nanoTime() - sentNanos;
+        }
         isQuiet = fetched.pieces().isEmpty() && fetched.ends().stableOffset() <= progress.nextOffset();
     }
 
@@ -329,7 +337,7 @@ final class PartitionCopier {
         if (fetched.pieces().isEmpty()) {
             onFreed.run();
             if (fetched.ends().stableOffset() > offset) {
-                onNothingSent(fetched.ends());
+                onEmptyComparison(fetched.ends());
             } else {
                 // A new leader of the source may not know yet how far its log is committed.
                 onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + offset + " yet"));
@@ -346,6 +354,16 @@ final class PartitionCopier {
             onFreed.run();
             result.ifOkOrElse(isSame -> onCompared(isSame, offset), this::onOwnRefusal);
         });
+    }
+
+    private void onEmptyComparison(Ends ends) {
+        if (emptyNanos >= EMPTY_NANOS && isCompacted() && ends.stableOffset() == progress.nextOffset()) {
+            // The cleaner has removed the last record, and the source has nothing new.
+            onChecked();
+        } else {
+            trouble = whyEmpty().orElse(trouble);
+            goTo(Phase.UNCOMPARED);
+        }
     }
 
     private boolean isCompacted() {
@@ -404,8 +422,7 @@ final class PartitionCopier {
         long startOffset = fetched.ends().startOffset();
         if (fetched.pieces().isEmpty()) {
             onFreed.run();
-            Ends ends = fetched.ends();
-            trim(startOffset, ends.stableOffset() > progress.nextOffset() ? () -> onNothingSent(ends) : this::goOn);
+            trim(startOffset);
             return;
         }
         isCommitting = true;
@@ -421,40 +438,22 @@ final class PartitionCopier {
             result.ifOkOrElse(
                     now -> {
                         progress = now;
-                        trim(startOffset, this::goOn);
+                        trim(startOffset);
                     },
                     this::onOwnRefusal);
         });
     }
 
-    private void trim(long startOffset, Runnable then) {
+    private void trim(long startOffset) {
+        Runnable goOn = () -> {
+            trouble = whyEmpty().orElse("");
+            endStall();
+            goTo(isChecked ? Phase.READY : Phase.NEW);
+        };
         if (startOffset > progress.startOffset()) {
-            step(new LinkStep.Trim(number(), startOffset), then);
+            step(new LinkStep.Trim(number(), startOffset), goOn);
         } else {
-            then.run();
-        }
-    }
-
-    private void goOn() {
-        trouble = "";
-        endStall();
-        goTo(isChecked ? Phase.READY : Phase.NEW);
-    }
-
-    /**
-     * A log of Kafka may end in a hole, which no batch passes. An empty answer does not prove a hole, so the copy skips nothing.
-     */
-    private void onNothingSent(Ends ends) {
-        if (stalledSinceNanos.isEmpty()) {
-            trouble = "";
-        }
-        if (mayLackRoom || noteStall() < EMPTY_NANOS) {
-            goTo(isChecked || phase == Phase.UNCOMPARED ? phase : Phase.NEW);
-        } else if (phase == Phase.UNCOMPARED && isCompacted()) {
-            onChecked();
-        } else {
-            stall("the source sends nothing from offset " + fetchOffset() + " on, though its log ends at "
-                    + ends.stableOffset() + "; if compaction has removed its last records, append one there");
+            goOn.run();
         }
     }
 
@@ -478,11 +477,19 @@ final class PartitionCopier {
         } else if (phase == Phase.UNCOMPARED) {
             onChecked();
         } else {
-            trim(ends.startOffset(), this::goOn);
+            trim(ends.startOffset());
         }
     }
 
     // ---- troubles
+
+    private Optional<String> whyEmpty() {
+        return emptyNanos < EMPTY_NANOS
+                ? Optional.empty()
+                : Optional.of(
+                        "the source sends nothing from offset " + fetchOffset() + " on, though its log goes further;"
+                                + " check its quotas and its tier, or append a record there if compaction has removed its last ones");
+    }
 
     private void onSourceRefusal(Refusal refusal) {
         isChecked = false;
@@ -493,16 +500,11 @@ final class PartitionCopier {
 
     private void stall(String why) {
         isChecked = false;
-        isHalted = noteStall() >= STALL_NANOS;
-        trouble = why;
-        pause(isHalted ? LONG_PAUSE_MILLIS : PAUSE_MILLIS);
-    }
-
-    /** Returns how long the stall has lasted. */
-    private long noteStall() {
         long nowNanos = node.loop().clock().nanoTime();
         stalledSinceNanos = OptionalLong.of(stalledSinceNanos.orElse(nowNanos));
-        return nowNanos - stalledSinceNanos.getAsLong();
+        isHalted = nowNanos - stalledSinceNanos.getAsLong() >= STALL_NANOS;
+        trouble = why;
+        pause(isHalted ? LONG_PAUSE_MILLIS : PAUSE_MILLIS);
     }
 
     private void endStall() {

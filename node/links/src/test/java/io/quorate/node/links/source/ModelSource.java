@@ -147,6 +147,14 @@ public final class ModelSource {
                     && entry.offset < end);
         }
 
+        boolean hasNothingFrom(long offset) {
+            long stable = stable();
+            return offset == stable
+                    || (offset >= start
+                            && offset < stable
+                            && entries.stream().noneMatch(entry -> entry.offset >= offset && entry.offset < stable));
+        }
+
         /** Whether no fetch can reach the end. */
         public boolean endsInHole() {
             return (entries.isEmpty() ? start : entries.get(entries.size() - 1).offset + 1) < next;
@@ -220,6 +228,9 @@ public final class ModelSource {
 
     /** A Quorate does, unless its history has changed. */
     public boolean servesOlderEpochs;
+
+    /** A Quorate's fetches bring no batch while their reads wait for a quota, for memory or for the archive. */
+    public boolean isSlowToRead;
 
     /** The cleaner of an older Kafka may; see KAFKA-17076. */
     public boolean cleansLastOffset;
@@ -387,7 +398,7 @@ public final class ModelSource {
             onFetch.accept(offsets.values());
             boolean waits = offsets.entrySet().stream()
                     .allMatch(each -> logOf(each.getKey()) instanceof Result.Ok<Log> log
-                            && log.value().stable() == each.getValue());
+                            && (isSlowToRead || log.value().hasNothingFrom(each.getValue())));
             answer(
                     waits ? waitMillis : 0,
                     () -> {
@@ -409,7 +420,7 @@ public final class ModelSource {
             List<Entry> left = log.entries.stream()
                     .filter(entry -> entry.offset >= offset && entry.offset < stable)
                     .toList();
-            for (int at = 0; at < left.size() && leftBytes[0] > 0; ) {
+            for (int at = 0; at < left.size() && leftBytes[0] > 0 && !isSlowToRead; ) {
                 Entry first = left.get(at);
                 if (first.offset == log.damagedOffset) {
                     return pieces.isEmpty()

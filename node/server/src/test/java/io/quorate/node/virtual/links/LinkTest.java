@@ -420,8 +420,8 @@ class LinkTest {
         cluster.run(3_000);
 
         assertTrue(linked.describe().getCopiedUntilMs() <= builtMillis);
-        assertHas(linked.obstacles(), "has not answered a recent fetch");
-        linked.awaitTrouble("has not answered a recent fetch");
+        assertHas(linked.obstacles(), "no recent fetch has confirmed");
+        linked.awaitTrouble("no recent fetch has confirmed");
     }
 
     @Test
@@ -443,7 +443,7 @@ class LinkTest {
         rebuild(source, "a", "x");
 
         cluster.await("the answer", promotion::isThere);
-        assertHas(promotion.value().getObstaclesList().toString(), "has not answered a recent fetch");
+        assertHas(promotion.value().getObstaclesList().toString(), "no recent fetch has confirmed");
     }
 
     @Test
