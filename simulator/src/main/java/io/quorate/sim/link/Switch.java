@@ -382,7 +382,11 @@ final class Switch {
                 Invariant.CHANGED_HISTORY_HALTS,
                 "the source has lost nothing, but: %s",
                 summary);
-        isGroupCopied |= finishedReversals == 0 && !hasForced && link.getGroups() > 0 && link.getTroublesCount() == 0;
+        isGroupCopied |= finishedReversals == 0
+                && !hasForced
+                && link.getGroups() > 0
+                && link.getTroublesCount() == 0
+                && Region.covers(link, List.of(Processor.INPUT.topic()));
         TopicPartition partition = cluster.any(partitions);
         if (Region.covers(link, List.of(partition.topic()))) {
             region.ask(
