@@ -241,6 +241,10 @@ final class KafkaSide {
         endTransaction();
         source.groups.values().forEach(group -> group.hasMembers = false);
         logs.values().forEach(log -> log.log().endTransaction(true));
+        if (source.cleansLastOffset && cluster.oneIn(2)) {
+            // The cleaner has removed a last marker.
+            logsOf(TABLE).forEach(log -> log.log().next++);
+        }
     }
 
     boolean isSettled() {

@@ -377,7 +377,7 @@ final class PartitionCopier {
         if (isSame) {
             onChecked();
         } else {
-            halt("the source has another record at offset " + offset + " than the copy");
+            halt("the source has another record at offset " + offset + " than the copy, or none");
         }
     }
 
