@@ -307,7 +307,7 @@ public final class LinkTable {
                 .flatMap(name -> topic(name).stream())
                 .filter(StoredLinkedTopic::getForced)
                 .flatMap(topic -> topic.getEndOffsetsList().stream())
-                .reduce(known == null ? 0 : known.getHighestOffset(), Math::max);
+                .reduce(Math.max(link.getHighestOffset(), known == null ? 0 : known.getHighestOffset()), Math::max);
         StoredLink.Builder fenced = link.toBuilder().setHighestOffset(highestOffset);
         if (known != null && known.getFenced()) {
             fenced.addAllWaitingQueues(known.getWaitingQueuesList());

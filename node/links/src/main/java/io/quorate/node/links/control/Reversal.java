@@ -33,6 +33,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * One request to turn this cluster from the source of a link into its copy. The request describes the link in the other cluster.
@@ -126,6 +127,14 @@ public final class Reversal {
                 && own().filter(link -> !link.getFenced() && hasAllNames(link)).isPresent();
     }
 
+    private long highestEnd(Predicate<LinkedTopic> counts) {
+        return theirs.values().stream()
+                .filter(counts)
+                .flatMap(topic -> topic.getPartitionsList().stream())
+                .mapToLong(LinkedPartition::getNextOffset)
+                .reduce(0, Math::max);
+    }
+
     // ---- the fence
 
     private void fence(Cluster cluster) {
@@ -135,6 +144,8 @@ public final class Reversal {
                 .setSelection(other.getSelection())
                 .setMaxBytesPerSecond(other.getMaxBytesPerSecond())
                 .setFenced(true)
+                // A force may end the fence before a round has read the other cluster's ends.
+                .setHighestOffset(highestEnd(LinkedTopic::getForced))
                 .addAllReservedTopics(theirs.keySet())
                 .build();
         Optional<Refusal> refusal = node.registry().links().whyNotFenced(link);
@@ -236,10 +247,7 @@ public final class Reversal {
         command.getResumeBuilder()
                 .setLink(other.getName())
                 .setStandby(other.getStandby())
-                .setHighestOffset(theirs.values().stream()
-                        .flatMap(topic -> topic.getPartitionsList().stream())
-                        .mapToLong(LinkedPartition::getNextOffset)
-                        .reduce(0, Math::max));
+                .setHighestOffset(highestEnd(any -> true));
         checkUsersUnchanged();
         List<UncopiedTopic> unsettled = new ArrayList<>();
         Set<UncopiedTopic> kept = new LinkedHashSet<>(request.getKeptList());

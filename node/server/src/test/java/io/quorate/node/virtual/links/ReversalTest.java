@@ -581,6 +581,19 @@ class ReversalTest {
     }
 
     @Test
+    @DisplayName("that is given up by force at once passes a larger hole that the other cluster had at the fence")
+    void givenUpAfterLargeHole() {
+        west.promote(request -> request.setForce(true).setSkipOffsets(2 * BILLION));
+        long offset = append(west, ORDERS, "west");
+        regions.reverse(west).askSource(west.describe()).value();
+        regions.isCut = true;
+
+        east.promote(request -> request.setForce(true));
+
+        assertTrue(append(east, ORDERS, "east") >= offset + BILLION);
+    }
+
+    @Test
     @DisplayName("leaves a standby that knows its own hole in a topic that it copies anew")
     void forcedTwice() {
         fenceEast();
