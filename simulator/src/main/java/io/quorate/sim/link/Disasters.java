@@ -135,9 +135,10 @@ final class Disasters {
     }
 
     private void restore(Bucket archive, IntConsumer work) {
-        region.faults.endAll();
-        region.awaitDescription();
-        awaitReceipt(cluster.wallMillis());
+        region.faults.suspendDuring(() -> {
+            region.awaitDescription();
+            awaitReceipt(cluster.wallMillis());
+        });
         work.accept(cluster.prng.nextInt(900));
         switchOff();
         region.note("> restore the cluster");

@@ -154,8 +154,16 @@ final class RegionFaults {
         cluster.nodes.forEach(faults::start);
     }
 
+    /** The late answer to a command could otherwise begin a fault that nobody ends. */
+    void suspendDuring(Runnable wait) {
+        isCalm = true;
+        endAll();
+        wait.run();
+        isCalm = false;
+    }
+
     /** Also drops the interruptions that are yet to come. */
-    void endAll() {
+    private void endAll() {
         interruptions.forEach(VirtualTime.Event::cancel);
         interruptions.clear();
         end();
