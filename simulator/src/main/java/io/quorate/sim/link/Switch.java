@@ -428,6 +428,8 @@ final class Switch {
                                 + reversals.get(reversals.size() - 1).reasons(),
                         () -> {
                             if (!reversals.stream().allMatch(ReverseCommand::isOver)) {
+                                regions.forEach(
+                                        region -> region.awaitDescription().ifPresent(link -> cureGroup(region, link)));
                                 return false;
                             }
                             return settle(writers);
@@ -467,6 +469,13 @@ final class Switch {
         return true;
     }
 
+    private void cureGroup(Region standby, LinkDescription link) {
+        if (!isGroupCopied && link.getTroublesList().toString().contains("delete the group here")) {
+            // The trouble stays until the next round, and a second deletion would take the new copy.
+            isGroupCopied = standby.call(standby.cluster.up(), Processor.deletion()) instanceof Result.Ok;
+        }
+    }
+
     private void checkWithoutLink() {
         for (TopicPartition partition : partitions) {
             List<ReadLog> logs = regions.stream()
@@ -500,10 +509,7 @@ final class Switch {
         long nowMillis = cluster.wallMillis();
         standby.await("the copy", Region.description(), link -> {
             check(standby, link);
-            if (!isGroupCopied && link.getTroublesList().toString().contains("delete the group here")) {
-                // The trouble stays until the next round, and a second deletion would take the new copy.
-                isGroupCopied = standby.call(standby.cluster.up(), Processor.deletion()) instanceof Result.Ok;
-            }
+            cureGroup(standby, link);
             return Region.covers(link, topics()) && link.getCopiedUntilMs() > nowMillis;
         });
         for (TopicPartition partition : partitions) {
