@@ -144,7 +144,7 @@ public final class Reversal {
                 .setSelection(other.getSelection())
                 .setMaxBytesPerSecond(other.getMaxBytesPerSecond())
                 .setFenced(true)
-                // A force may end the fence before a round has read the other cluster's ends.
+                // A fenced link reads no ends, but a force that ends the fence must pass these.
                 .setHighestOffset(highestEnd(LinkedTopic::getForced))
                 .addAllReservedTopics(theirs.keySet())
                 .build();
@@ -160,11 +160,16 @@ public final class Reversal {
         checkNoOtherStandby();
         if (!obstacles.isEmpty() || request.getDryRun()) {
             respond();
-        } else if (own().filter(this::hasAllNames).isPresent()) {
+        } else if (isFencedAs(link)) {
             askPartitions(cluster);
         } else {
             change(ChangeLinksCommand.newBuilder().setFence(link), () -> askPartitions(cluster));
         }
+    }
+
+    private boolean isFencedAs(StoredLink wanted) {
+        return own().filter(link -> hasAllNames(link) && link.getHighestOffset() >= wanted.getHighestOffset())
+                .isPresent();
     }
 
     /** Producers wait from the fence on, so it is put up only if the promotion can follow soon. */

@@ -24,6 +24,7 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.v1.LinkDescription;
+import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.ReverseLinkRequest;
 import io.quorate.v1.ReverseLinkResponse;
@@ -580,12 +581,19 @@ class ReversalTest {
         assertEquals(1 + 2 * BILLION, append(east, ORDERS, "east"));
     }
 
-    @Test
-    @DisplayName("that is given up by force at once passes a larger hole that the other cluster had at the fence")
-    void givenUpAfterLargeHole() {
+    @ParameterizedTest(name = "fenced before that promotion: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("that is given up by force passes a larger hole of the other cluster, which the command has shown it:")
+    void givenUpAfterLargeHole(boolean isFencedBefore) {
+        if (isFencedBefore) {
+            fenceEast();
+        }
         west.promote(request -> request.setForce(true).setSkipOffsets(2 * BILLION));
         long offset = append(west, ORDERS, "west");
-        regions.reverse(west).askSource(west.describe()).value();
+        // The reversal cannot finish, which would tell the ends too.
+        LinkDescription.Builder promoting = west.describe().toBuilder();
+        promoting.getTopicsBuilder(0).setState(LinkedTopic.State.STATE_PROMOTING);
+        regions.reverse(west).askSource(promoting.build()).value();
         regions.isCut = true;
 
         east.promote(request -> request.setForce(true));
