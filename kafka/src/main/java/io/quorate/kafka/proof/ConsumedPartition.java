@@ -61,7 +61,7 @@ record ConsumedPartition(KafkaConsumer<byte[], byte[]> consumer, TopicPartition 
                     } else if (Duration.ofNanos(System.nanoTime() - movedNanos).compareTo(timeout) > 0) {
                         throw new IOException(
                                 "the read of the source has stalled at offset " + position + " of " + until
-                                        + "; check its quotas, or append a record there if compaction has removed its last ones");
+                                        + "; check its quotas, or append a record with a new key there if compaction has removed its last ones");
                     }
                 }
                 ConsumerRecord<byte[], byte[]> record = polled.hasNext() ? polled.next() : null;

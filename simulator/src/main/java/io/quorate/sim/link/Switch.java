@@ -470,7 +470,8 @@ final class Switch {
     }
 
     private void cureGroup(Region standby, LinkDescription link) {
-        if (!isGroupCopied && link.getTroublesList().toString().contains("delete the group here")) {
+        boolean follows = !link.getPromoted() && !link.getFenced();
+        if (follows && !isGroupCopied && link.getTroublesList().toString().contains("delete the group here")) {
             // The trouble stays until the next round, and a second deletion would take the new copy.
             isGroupCopied = standby.call(standby.cluster.up(), Processor.deletion()) instanceof Result.Ok;
         }

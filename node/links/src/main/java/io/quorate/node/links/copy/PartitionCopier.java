@@ -337,7 +337,8 @@ final class PartitionCopier {
         if (fetched.pieces().isEmpty()) {
             onFreed.run();
             if (fetched.ends().stableOffset() > offset) {
-                onEmptyComparison(fetched.ends());
+                onServed();
+                goTo(Phase.UNCOMPARED);
             } else {
                 // A new leader of the source may not know yet how far its log is committed.
                 onSourceRefusal(Refusal.of(Reason.NOT_LEADER, "the source does not serve offset " + offset + " yet"));
@@ -354,16 +355,6 @@ final class PartitionCopier {
             onFreed.run();
             result.ifOkOrElse(isSame -> onCompared(isSame, offset), this::onOwnRefusal);
         });
-    }
-
-    private void onEmptyComparison(Ends ends) {
-        if (emptyNanos >= EMPTY_NANOS && isCompacted() && ends.stableOffset() == progress.nextOffset()) {
-            // The cleaner has removed the last record, and the source has nothing new.
-            onChecked();
-        } else {
-            trouble = whyEmpty().orElse(trouble);
-            goTo(Phase.UNCOMPARED);
-        }
     }
 
     private boolean isCompacted() {
@@ -446,8 +437,7 @@ final class PartitionCopier {
 
     private void trim(long startOffset) {
         Runnable goOn = () -> {
-            trouble = whyEmpty().orElse("");
-            endStall();
+            onServed();
             goTo(isChecked ? Phase.READY : Phase.NEW);
         };
         if (startOffset > progress.startOffset()) {
@@ -483,12 +473,14 @@ final class PartitionCopier {
 
     // ---- troubles
 
-    private Optional<String> whyEmpty() {
-        return emptyNanos < EMPTY_NANOS
-                ? Optional.empty()
-                : Optional.of(
-                        "the source sends nothing from offset " + fetchOffset() + " on, though its log goes further;"
-                                + " check its quotas and its tier, or append a record there if compaction has removed its last ones");
+    /** The source serves the partition, so an earlier trouble is over. */
+    private void onServed() {
+        endStall();
+        trouble = emptyNanos < EMPTY_NANOS
+                ? ""
+                : "the source sends nothing from offset " + fetchOffset()
+                        + " on, though its log goes further; check its quotas and"
+                        + " its tier, or append a record with a new key there if compaction has removed its last ones";
     }
 
     private void onSourceRefusal(Refusal refusal) {

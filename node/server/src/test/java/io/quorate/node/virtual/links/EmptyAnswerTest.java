@@ -3,6 +3,7 @@ package io.quorate.node.virtual.links;
 
 import static io.quorate.node.virtual.links.LinkedCluster.stateOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.links.source.ModelSource;
@@ -79,26 +80,28 @@ class EmptyAnswerTest {
     }
 
     @Test
-    @DisplayName("follows on after a lost connection if it has copied the last record before the cleaner came")
+    @DisplayName(
+            "names a hole in the place of its last record after a lost connection, and goes on once the source has got a record")
     void copiedBefore() {
         table.add(Kind.COMMITTED, "gone", "");
         linked.follow();
 
         table.expireTombstones(Long.MAX_VALUE);
         source.lostConnections++;
-        linked.cluster.run(1_000);
 
+        linked.awaitTrouble(TROUBLE);
+        table.append("b");
         linked.awaitCopied();
         assertEquals(List.of(), linked.describe().getTroublesList());
     }
 
     @Test
-    @DisplayName("still compares its last record, and halts, if a slow source is built anew with more records")
+    @DisplayName("still compares its last record, and halts, if a slow source is built anew with the same end")
     void slowAndBuiltAnew() {
         linked.follow();
         source.isSlowToRead = true;
         table.cutAt(0);
-        table.append("x", "y");
+        table.append("x");
         source.lostConnections++;
         linked.cluster.run(LONG_MILLIS);
         linked.awaitTrouble("sends nothing from offset 0 on");
@@ -107,6 +110,19 @@ class EmptyAnswerTest {
 
         linked.awaitTrouble("another record at offset 0");
         assertEquals(Map.of(0L, "a"), linked.records("table", 0));
+    }
+
+    @Test
+    @DisplayName("is halted no more once a slow source has its topic again")
+    void slowAfterHalt() {
+        linked.follow();
+        ModelSource.ModelTopic missing = source.topics.remove("table");
+        linked.await("the halt", now -> stateOf(now, "table") == State.STATE_HALTED);
+
+        source.isSlowToRead = true;
+        source.topics.put("table", missing);
+
+        assertNotEquals(State.STATE_HALTED, stateOf(linked.awaitTrouble("sends nothing"), "table"));
     }
 
     @Test
