@@ -479,8 +479,8 @@ final class PartitionCopier {
         trouble = emptyNanos < EMPTY_NANOS
                 ? ""
                 : "the source sends nothing from offset " + fetchOffset()
-                        + " on, though its log goes further; check its quotas and"
-                        + " its tier, or append a record with a new key there if compaction has removed its last ones";
+                        + " on, though its log goes further; check its quotas and its tier,"
+                        + " or append a record with a new key there if compaction has removed its last ones";
     }
 
     private void onSourceRefusal(Refusal refusal) {
