@@ -11,7 +11,7 @@ import java.util.List;
  * Plans a promotion without the source. Each partition gets a hole beyond the highest end that is known of it. So the offsets
  * that only the source has are never given again, and a position among them skips no new record.
  */
-record Force(StoredLink link, LinkStatus status, Copies copies, long skipOffsets) {
+record Force(String clusterId, StoredLink link, LinkStatus status, Copies copies, long skipOffsets) {
     static final long DEFAULT_SKIP = 1_000_000_000;
 
     /** Notes the topic's obstacles, and returns its record for the case that there are none. */
@@ -22,6 +22,10 @@ record Force(StoredLink link, LinkStatus status, Copies copies, long skipOffsets
             long known = Math.max(copy.nextOffset(), status.highestEnd(topic, copy.partition()));
             if (topic.getJoinsCount() == 0) {
                 known = Math.max(known, link.getHighestOffset());
+            }
+            // Two reversals that cross fence both clusters, which then know the same ends. Their ids keep them apart.
+            if (link.getFenced() && clusterId.compareTo(link.getSourceClusterId()) > 0) {
+                known += Math.min(skipOffsets, LinkPlan.MAX_OFFSET) / 2;
             }
             // The other cluster of a fenced link may have left such a hole too, and writes behind it.
             int holes = link.getFenced() ? 2 : 1;

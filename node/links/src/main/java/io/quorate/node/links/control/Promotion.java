@@ -133,6 +133,7 @@ final class Promotion {
             return;
         }
         Force force = new Force(
+                leader.node().settings().clusterId(),
                 leader.link(),
                 leader.status(),
                 copies,

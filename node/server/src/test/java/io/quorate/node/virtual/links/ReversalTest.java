@@ -602,6 +602,26 @@ class ReversalTest {
     }
 
     @Test
+    @DisplayName("that has crossed another gives no offset twice if both are given up by force")
+    void crossed() {
+        fenceEast();
+        west.promote(request -> request.setForce(true));
+        east.promote(request -> request.setForce(true));
+        LinkDescription ofEast = east.describe();
+        LinkDescription ofWest = west.describe();
+        regions.reverse(west).askSource(ofWest).value();
+        regions.reverse(east).askSource(ofEast).value();
+        assertTrue(east.describe().getFenced() && west.describe().getFenced());
+        regions.isCut = true;
+
+        west.promote(request -> request.setForce(true));
+        east.promote(request -> request.setForce(true));
+
+        long distance = Math.abs(append(east, ORDERS, "east") - append(west, ORDERS, "west"));
+        assertTrue(distance >= BILLION / 4, "the two write " + distance + " offsets apart");
+    }
+
+    @Test
     @DisplayName("leaves a standby that knows its own hole in a topic that it copies anew")
     void forcedTwice() {
         fenceEast();
