@@ -76,6 +76,7 @@ final class Switch {
     private final Map<Region, Processor> processors = new LinkedHashMap<>();
     private final Map<Region, InputQueue> queues = new LinkedHashMap<>();
     private final Map<TopicPartition, List<Acknowledged>> acknowledged = new TreeMap<>();
+    private final Map<Region, Map<TopicPartition, Promotion>> promotions = new LinkedHashMap<>();
     private final List<ReverseCommand> reversals = new ArrayList<>();
 
     /** The values of the records that reversals have saved. */
@@ -226,6 +227,7 @@ final class Switch {
 
     private void work(int millis) {
         for (int left = millis; left > 0; left -= Region.STEP_MILLIS) {
+            regions.forEach(each -> partitions.forEach(partition -> notePromotion(each, partition)));
             Region region = cluster.any(regions);
             if (cluster.oneIn(60)) {
                 quietUntilMillis = cluster.time.nowMillis() + cluster.prng.nextInt(2_500);
@@ -276,12 +278,8 @@ final class Switch {
     }
 
     private void onAcknowledged(Region region, TopicPartition partition, long offset, Row row) {
-        Optional<Promotion> promotion = region.cluster
-                .registry()
-                .flatMap(registry -> registry.links().topic(partition.topic()))
-                .filter(topic -> topic.getEndOffsetsCount() > 0)
-                .map(topic -> new Promotion(topic.getForced(), topic.getEndOffsets(partition.partition())));
-        Acknowledged record = new Acknowledged(region, cluster.wallMillis(), offset, row, promotion);
+        Acknowledged record =
+                new Acknowledged(region, cluster.wallMillis(), offset, row, notePromotion(region, partition));
         for (Acknowledged earlier : acknowledgedIn(partition)) {
             Violation.require(
                     earlier.offset() != offset || earlier.sharesHoleOf(record) || record.sharesHoleOf(earlier),
@@ -292,6 +290,18 @@ final class Switch {
                     record);
         }
         acknowledgedIn(partition).add(record);
+    }
+
+    /** Returns the cluster's last promotion. A fence takes it from the registry while appends are still under way. */
+    private Optional<Promotion> notePromotion(Region region, TopicPartition partition) {
+        Map<TopicPartition, Promotion> last = promotions.computeIfAbsent(region, first -> new TreeMap<>());
+        region.cluster
+                .registry()
+                .flatMap(registry -> registry.links().topic(partition.topic()))
+                .filter(topic -> topic.getEndOffsetsCount() > 0)
+                .ifPresent(topic -> last.put(
+                        partition, new Promotion(topic.getForced(), topic.getEndOffsets(partition.partition()))));
+        return Optional.ofNullable(last.get(partition));
     }
 
     private List<Acknowledged> acknowledgedIn(TopicPartition partition) {
