@@ -546,6 +546,7 @@ final class Move {
                     held.stream().map(record -> Row.of(record.entry)).toList());
             Map<String, String> there =
                     Row.tableOf(source.log().committed().stream().map(Row::of).toList());
+            here.keySet().removeIf(source::isCleanedByLostRecord);
             Violation.require(
                     here.equals(there),
                     Invariant.COPY_EQUALS_SOURCE,

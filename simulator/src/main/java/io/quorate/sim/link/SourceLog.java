@@ -144,6 +144,16 @@ final class SourceLog {
                 && !(isCompacted && mayBeCleaned(record));
     }
 
+    /** The cleaner has removed a key's records for a newer one, which the source has then lost. No trace of that tells a link. */
+    boolean isCleanedByLostRecord(String key) {
+        return log().committed().stream().noneMatch(entry -> entry.key.equals(key))
+                && written.stream()
+                        .filter(record -> record.entry.kind == Kind.COMMITTED && record.entry.key.equals(key))
+                        .reduce((earlier, later) -> later)
+                        .filter(Written::isLost)
+                        .isPresent();
+    }
+
     private boolean mayBeCleaned(Written record) {
         return record.entry.value.isEmpty()
                 || written.stream()
