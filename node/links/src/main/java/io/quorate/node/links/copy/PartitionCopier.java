@@ -111,6 +111,9 @@ final class PartitionCopier {
     private boolean isHalted;
     private OptionalLong stalledSinceNanos = OptionalLong.empty();
 
+    /** Where a batch that cannot be copied has caused the stall; -1 for any other cause. */
+    private long badBatchOffset = -1;
+
     /** @param onIdle runs whenever a step has ended */
     PartitionCopier(
             NodeContext node,
@@ -171,6 +174,9 @@ final class PartitionCopier {
     /** @param mayBeFull whether an earlier partition of that fetch has got batches */
     void noteAnsweredFetch(long sentNanos, Fetched fetched, boolean mayBeFull) {
         confirmedNanos = sentNanos;
+        if (fetched.ends().stableOffset() <= badBatchOffset) {
+            endStall();
+        }
         if (!fetched.pieces().isEmpty() || fetched.ends().stableOffset() <= fetchOffset()) {
             emptyNanos = 0;
         } else if (!mayBeFull) {
@@ -452,7 +458,7 @@ final class PartitionCopier {
             source.findEnds(List.of(target()), found -> Source.answerFor(partition(), found)
                     .ifOkOrElse(this::onOutsideOfLog, this::onSourceRefusal));
         } else if (refusal.reason() == Reason.CORRUPT_BATCH || refusal.reason() == Reason.RECORD_TOO_LARGE) {
-            stall(refusal.message());
+            stall(refusal.message(), fetchOffset());
         } else {
             onSourceRefusal(refusal);
         }
@@ -473,8 +479,11 @@ final class PartitionCopier {
 
     // ---- troubles
 
-    /** The source serves the partition, so an earlier trouble is over. */
+    /** The source serves the partition, so an earlier trouble is over. But an empty answer says nothing about a bad batch. */
     private void onServed() {
+        if (fetchOffset() <= badBatchOffset) {
+            return;
+        }
         endStall();
         trouble = emptyNanos < EMPTY_NANOS
                 ? ""
@@ -491,7 +500,12 @@ final class PartitionCopier {
     }
 
     private void stall(String why) {
+        stall(why, -1);
+    }
+
+    private void stall(String why, long batchOffset) {
         isChecked = false;
+        badBatchOffset = batchOffset;
         long nowNanos = node.loop().clock().nanoTime();
         stalledSinceNanos = OptionalLong.of(stalledSinceNanos.orElse(nowNanos));
         isHalted = nowNanos - stalledSinceNanos.getAsLong() >= STALL_NANOS;
@@ -502,6 +516,7 @@ final class PartitionCopier {
     private void endStall() {
         isHalted = false;
         stalledSinceNanos = OptionalLong.empty();
+        badBatchOffset = -1;
     }
 
     private void haltAtLoss(long offset) {

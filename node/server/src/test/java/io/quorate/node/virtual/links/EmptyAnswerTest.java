@@ -126,6 +126,39 @@ class EmptyAnswerTest {
     }
 
     @Test
+    @DisplayName("stays halted at a damaged batch, and goes on once the source serves that batch")
+    void slowAtDamagedBatch() {
+        haltAtDamagedBatch();
+
+        source.isSlowToRead = true;
+        linked.cluster.run(LONG_MILLIS);
+
+        assertEquals(State.STATE_HALTED, stateOf(linked.awaitTrouble("CORRUPT_BATCH"), "table"));
+        table.damagedOffset = -1;
+        source.isSlowToRead = false;
+        linked.await("the end of the halt", now -> stateOf(now, "table") == State.STATE_FOLLOWING);
+        assertEqualWithoutTrouble();
+    }
+
+    @Test
+    @DisplayName("is halted no more once an election at the source has taken the damaged batch")
+    void damagedBatchLost() {
+        haltAtDamagedBatch();
+
+        table.electUncleanly(table.damagedOffset);
+
+        linked.await("the end of the halt", now -> stateOf(now, "table") == State.STATE_FOLLOWING);
+        assertEqualWithoutTrouble();
+    }
+
+    private void haltAtDamagedBatch() {
+        linked.follow();
+        table.damagedOffset = table.next;
+        table.append("b");
+        linked.await("the halt", now -> stateOf(now, "table") == State.STATE_HALTED);
+    }
+
+    @Test
     @DisplayName("names the partition with the hole, and none of those that wait for room in a fetch")
     void besideBusyTopic() {
         endInHole();
