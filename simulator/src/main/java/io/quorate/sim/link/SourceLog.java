@@ -146,12 +146,13 @@ final class SourceLog {
 
     /** The cleaner has removed a key's records for a newer one, which the source has then lost. No trace of that tells a link. */
     boolean isCleanedByLostRecord(String key) {
-        return log().committed().stream().noneMatch(entry -> entry.key.equals(key))
-                && written.stream()
-                        .filter(record -> record.entry.kind == Kind.COMMITTED && record.entry.key.equals(key))
-                        .reduce((earlier, later) -> later)
-                        .filter(Written::isLost)
-                        .isPresent();
+        // Of the records that are not lost, the last one can have been replaced only by a lost one.
+        return written.stream()
+                .filter(record ->
+                        record.entry.kind == Kind.COMMITTED && !record.isLost() && record.entry.key.equals(key))
+                .reduce((earlier, later) -> later)
+                .flatMap(last -> last.entry.replacement)
+                .isPresent();
     }
 
     private boolean mayBeCleaned(Written record) {

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.link;
 
+import io.quorate.internal.v1.StoredLink;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.links.source.QuorateSource;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.sim.coverage.RareState;
@@ -292,15 +295,20 @@ final class Switch {
         acknowledgedIn(partition).add(record);
     }
 
-    /** Returns the cluster's last promotion. A fence takes it from the registry while appends are still under way. */
+    /** Returns the promotion under which the cluster writes. A fence takes it from the registry while appends are still under way. */
     private Optional<Promotion> notePromotion(Region region, TopicPartition partition) {
         Map<TopicPartition, Promotion> last = promotions.computeIfAbsent(region, first -> new TreeMap<>());
-        region.cluster
-                .registry()
-                .flatMap(registry -> registry.links().topic(partition.topic()))
-                .filter(topic -> topic.getEndOffsetsCount() > 0)
-                .ifPresent(topic -> last.put(
-                        partition, new Promotion(topic.getForced(), topic.getEndOffsets(partition.partition()))));
+        region.cluster.registry().map(MetadataStateMachine::links).ifPresent(links -> {
+            Optional<StoredLinkedTopic> promoted =
+                    links.topic(partition.topic()).filter(topic -> topic.getEndOffsetsCount() > 0);
+            if (promoted.isPresent()) {
+                last.put(
+                        partition,
+                        new Promotion(promoted.get().getForced(), promoted.get().getEndOffsets(partition.partition())));
+            } else if (links.all().stream().noneMatch(StoredLink::getFenced)) {
+                last.remove(partition);
+            }
+        });
         return Optional.ofNullable(last.get(partition));
     }
 

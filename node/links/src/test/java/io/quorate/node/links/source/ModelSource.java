@@ -57,6 +57,9 @@ public final class ModelSource {
         /** When it was written. */
         public final long millis;
 
+        /** The record for which the cleaner has removed this one. */
+        public Optional<Entry> replacement = Optional.empty();
+
         Entry(long offset, int epoch, String key, String value, Kind kind, long millis) {
             this.offset = offset;
             this.epoch = epoch;
@@ -131,10 +134,12 @@ public final class ModelSource {
 
         /** Removes each decided record that a later one of its key has replaced. */
         public void clean() {
-            Map<String, Long> latest = new TreeMap<>();
-            committed().forEach(entry -> latest.put(entry.key, entry.offset));
-            entries.removeIf(
-                    entry -> entry.kind == Kind.COMMITTED && entry.offset < latest.getOrDefault(entry.key, 0L));
+            List<Entry> decided = committed();
+            Map<String, Entry> latest = new TreeMap<>();
+            decided.forEach(entry -> latest.put(entry.key, entry));
+            decided.forEach(entry -> entry.replacement =
+                    Optional.ofNullable(latest.get(entry.key)).filter(last -> last.offset > entry.offset));
+            entries.removeIf(entry -> entry.replacement.isPresent());
         }
 
         /** Removes the tombstones from before this time, and the records that they replace. */
