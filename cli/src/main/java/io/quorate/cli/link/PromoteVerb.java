@@ -72,7 +72,7 @@ final class PromoteVerb extends ClientVerb {
         if (skip != null && (!force || skip < 1)) {
             throw CliException.usage(
                     force ? "--skip " + skip + " leaves no hole" : "only a forced promotion skips offsets",
-                    "give --force with a --skip above the number of records that a partition may lack");
+                    "give --force with a --skip above twice the number of records that a partition may lack");
         }
         Promotion promotion = Promotion.ALL
                 .withTopics(topics)

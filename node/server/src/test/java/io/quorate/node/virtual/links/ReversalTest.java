@@ -618,7 +618,7 @@ class ReversalTest {
         east.promote(request -> request.setForce(true));
 
         long distance = Math.abs(append(east, ORDERS, "east") - append(west, ORDERS, "west"));
-        assertTrue(distance >= BILLION / 4, "the two write " + distance + " offsets apart");
+        assertTrue(distance >= BILLION / 2, "the two write " + distance + " offsets apart");
     }
 
     @Test
