@@ -73,6 +73,9 @@ final class PartitionCopier {
         OVER
     }
 
+    /** A batch of the source that is damaged or too large. */
+    private record BadBatch(long offset, String why) {}
+
     private final NodeContext node;
     private final GroupName name;
     private final StoredLinkedTopic topic;
@@ -111,8 +114,8 @@ final class PartitionCopier {
     private boolean isHalted;
     private OptionalLong stalledSinceNanos = OptionalLong.empty();
 
-    /** Where a batch that cannot be copied has caused the stall; -1 for any other cause. */
-    private long badBatchOffset = -1;
+    /** The cause of the stall, until the copy has passed it or the source has lost it. A failed or empty fetch shows neither. */
+    private @Nullable BadBatch badBatch;
 
     /** @param onIdle runs whenever a step has ended */
     PartitionCopier(
@@ -174,7 +177,7 @@ final class PartitionCopier {
     /** @param mayBeFull whether an earlier partition of that fetch has got batches */
     void noteAnsweredFetch(long sentNanos, Fetched fetched, boolean mayBeFull) {
         confirmedNanos = sentNanos;
-        if (fetched.ends().stableOffset() <= badBatchOffset) {
+        if (badBatch != null && fetched.ends().stableOffset() <= badBatch.offset()) {
             endStall();
         }
         if (!fetched.pieces().isEmpty() || fetched.ends().stableOffset() <= fetchOffset()) {
@@ -458,7 +461,7 @@ final class PartitionCopier {
             source.findEnds(List.of(target()), found -> Source.answerFor(partition(), found)
                     .ifOkOrElse(this::onOutsideOfLog, this::onSourceRefusal));
         } else if (refusal.reason() == Reason.CORRUPT_BATCH || refusal.reason() == Reason.RECORD_TOO_LARGE) {
-            stall(refusal.message(), fetchOffset());
+            stall(refusal.message(), new BadBatch(fetchOffset(), refusal.message()));
         } else {
             onSourceRefusal(refusal);
         }
@@ -479,44 +482,52 @@ final class PartitionCopier {
 
     // ---- troubles
 
-    /** The source serves the partition, so an earlier trouble is over. But an empty answer says nothing about a bad batch. */
+    /** The source serves the partition, so an earlier trouble is over. */
     private void onServed() {
-        if (fetchOffset() <= badBatchOffset) {
-            return;
-        }
-        endStall();
-        trouble = emptyNanos < EMPTY_NANOS
+        String empty = emptyNanos < EMPTY_NANOS
                 ? ""
                 : "the source sends nothing from offset " + fetchOffset()
                         + " on, though its log goes further; check its quotas and its tier,"
                         + " or append a record with a new key there if compaction has removed its last ones";
+        if (badBatch != null && fetchOffset() <= badBatch.offset()) {
+            noteStall(badBatch.why() + (empty.isEmpty() ? "" : ". Since then, " + empty));
+        } else {
+            endStall();
+            trouble = empty;
+        }
     }
 
     private void onSourceRefusal(Refusal refusal) {
         isChecked = false;
-        endStall();
+        if (badBatch == null) {
+            endStall();
+        }
         trouble = refusal.message();
         pause(refusal.reason() == Reason.NOT_LEADER ? SHORT_PAUSE_MILLIS : PAUSE_MILLIS);
     }
 
     private void stall(String why) {
-        stall(why, -1);
+        stall(why, null);
     }
 
-    private void stall(String why, long batchOffset) {
+    private void stall(String why, @Nullable BadBatch cause) {
         isChecked = false;
-        badBatchOffset = batchOffset;
+        badBatch = cause;
+        noteStall(why);
+        pause(isHalted ? LONG_PAUSE_MILLIS : PAUSE_MILLIS);
+    }
+
+    private void noteStall(String why) {
         long nowNanos = node.loop().clock().nanoTime();
         stalledSinceNanos = OptionalLong.of(stalledSinceNanos.orElse(nowNanos));
         isHalted = nowNanos - stalledSinceNanos.getAsLong() >= STALL_NANOS;
         trouble = why;
-        pause(isHalted ? LONG_PAUSE_MILLIS : PAUSE_MILLIS);
     }
 
     private void endStall() {
         isHalted = false;
         stalledSinceNanos = OptionalLong.empty();
-        badBatchOffset = -1;
+        badBatch = null;
     }
 
     private void haltAtLoss(long offset) {

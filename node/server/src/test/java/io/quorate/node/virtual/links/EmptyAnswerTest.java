@@ -134,10 +134,29 @@ class EmptyAnswerTest {
         linked.cluster.run(LONG_MILLIS);
 
         assertEquals(State.STATE_HALTED, stateOf(linked.awaitTrouble("CORRUPT_BATCH"), "table"));
+        linked.awaitTrouble("the source sends nothing");
         table.damagedOffset = -1;
         source.isSlowToRead = false;
         linked.await("the end of the halt", now -> stateOf(now, "table") == State.STATE_FOLLOWING);
         assertEqualWithoutTrouble();
+    }
+
+    @Test
+    @DisplayName(
+            "halts at a damaged batch also if the source refuses its fetches now and then, as a throttled Kafka does")
+    void refusedAtDamagedBatch() {
+        linked.follow();
+        table.damagedOffset = table.next;
+        table.append("b");
+
+        for (long millis = 0; millis < LONG_MILLIS; millis += 10_000) {
+            source.mayRead = false;
+            linked.cluster.run(2_000);
+            source.mayRead = true;
+            linked.cluster.run(8_000);
+        }
+
+        assertEquals(State.STATE_HALTED, stateOf(linked.describe(), "table"));
     }
 
     @Test
