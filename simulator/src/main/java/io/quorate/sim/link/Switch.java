@@ -45,7 +45,15 @@ final class Switch {
     static final long LARGE_HOLE = 1_000_000;
 
     /** @param end the first offset that the promotion has meant for the producers */
-    private record Promotion(boolean isForced, long end) {}
+    private record Promotion(boolean isForced, boolean endsFence, long end) {
+        /** No topic halts or lags for long here, so only the end of a fence says that it may differ. */
+        static Promotion of(StoredLinkedTopic topic, TopicPartition partition) {
+            return new Promotion(
+                    topic.getForced(),
+                    topic.getForced() && topic.getMayDiffer(),
+                    topic.getEndOffsets(partition.partition()));
+        }
+    }
 
     /**
      * A record that a cluster has acknowledged.
@@ -59,7 +67,7 @@ final class Switch {
          */
         boolean sharesHoleOf(Acknowledged other) {
             return other.promotion
-                    .filter(theirs -> theirs.isForced() && theirs.end() > LARGE_HOLE)
+                    .filter(theirs -> theirs.endsFence() && theirs.end() > LARGE_HOLE)
                     .flatMap(theirs -> promotion.filter(own ->
                             own.end() < theirs.end() - LARGE_HOLE || (!own.isForced() && own.end() >= theirs.end())))
                     .isPresent();
@@ -302,9 +310,7 @@ final class Switch {
             Optional<StoredLinkedTopic> promoted =
                     links.topic(partition.topic()).filter(topic -> topic.getEndOffsetsCount() > 0);
             if (promoted.isPresent()) {
-                last.put(
-                        partition,
-                        new Promotion(promoted.get().getForced(), promoted.get().getEndOffsets(partition.partition())));
+                last.put(partition, Promotion.of(promoted.get(), partition));
             } else if (links.all().stream().noneMatch(StoredLink::getFenced)) {
                 last.remove(partition);
             }
