@@ -13,8 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
+import org.jspecify.annotations.Nullable;
 
-/** A real Kafka of one process, which is broker and controller. */
+/** One process of a real Kafka. The first one is broker and controller. */
 public final class KafkaBroker implements AutoCloseable {
     /** The current release, and the older ones from which a link must copy. */
     public enum Release {
@@ -30,8 +31,18 @@ public final class KafkaBroker implements AutoCloseable {
         }
     }
 
+    private static final String CONTROLLER_AND_BROKER = """
+            process.roles=broker,controller
+            listeners=PLAINTEXT://%1$s,CONTROLLER://%2$s,SASL_PLAINTEXT://%4$s
+            """;
+    private static final String ONLY_BROKER = """
+            process.roles=broker
+            listeners=PLAINTEXT://%1$s
+            """;
+
     private final List<Integer> ports = LiveCluster.freePorts(3);
     private final Release release;
+    private final String clusterId;
     private final String config;
     private Driver process;
 
@@ -45,20 +56,28 @@ public final class KafkaBroker implements AutoCloseable {
     }
 
     KafkaBroker(Release release, Path directory, String... settings) throws IOException {
+        this(release, 1, null, directory, settings);
+    }
+
+    /** @param controller null if it is its own */
+    private KafkaBroker(Release release, int id, @Nullable KafkaBroker controller, Path directory, String... settings)
+            throws IOException {
         this.release = release;
+        clusterId = controller == null ? Uuid.randomUuid().toString() : controller.clusterId;
         String roles = release == Release.V2_8 ? """
                 broker.id=1
                 listeners=PLAINTEXT://%1$s,SASL_PLAINTEXT://%4$s
                 zookeeper.connect=%2$s
                 zookeeper.connection.timeout.ms=120000
                 """ : """
-                node.id=1
-                process.roles=broker,controller
-                listeners=PLAINTEXT://%1$s,CONTROLLER://%2$s,SASL_PLAINTEXT://%4$s
+                node.id=%7$d
                 controller.listener.names=CONTROLLER
                 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT
                 controller.quorum.voters=1@%2$s
                 """;
+        if (release != Release.V2_8) {
+            roles += controller == null ? CONTROLLER_AND_BROKER : ONLY_BROKER;
+        }
         String template = roles + """
                 sasl.enabled.mechanisms=SCRAM-SHA-256
                 listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=%6$s required;
@@ -76,11 +95,12 @@ public final class KafkaBroker implements AutoCloseable {
                         directory.resolve("broker.properties"),
                         template.formatted(
                                 address(),
-                                "127.0.0.1:" + ports.get(1),
+                                "127.0.0.1:" + (controller == null ? this : controller).ports.get(1),
                                 directory.resolve("broker"),
                                 saslAddress(),
                                 String.join("\n", settings),
-                                ScramLoginModule.class.getName()))
+                                ScramLoginModule.class.getName(),
+                                id))
                 .toString();
         if (release == Release.V2_8) {
             Path zooKeeper = Files.writeString(directory.resolve("zookeeper.properties"), """
@@ -93,7 +113,7 @@ public final class KafkaBroker implements AutoCloseable {
                             ports.get(1), directory.resolve("zookeeper")));
             process = start(RunWithZooKeeper.class.getName(), config, zooKeeper.toString());
         } else {
-            process = start(FormatAndRun.class.getName(), config);
+            process = start(FormatAndRun.class.getName(), config, clusterId);
         }
     }
 
@@ -103,9 +123,18 @@ public final class KafkaBroker implements AutoCloseable {
         return Driver.inProcess(command);
     }
 
-    /** Sends SIGKILL, and starts the process again. It needs a release without ZooKeeper. */
-    void killAndRestart() throws IOException {
+    /** Starts a further broker of this controller, and does not wait for it. It needs a release without ZooKeeper. */
+    KafkaBroker addBroker(int id, Path directory, String... settings) throws IOException {
+        return new KafkaBroker(release, id, this, Files.createDirectory(directory.resolve("broker-" + id)), settings);
+    }
+
+    /** Sends SIGKILL. */
+    void kill() {
         process.kill();
+    }
+
+    /** Starts a killed process again. It needs a release without ZooKeeper. */
+    void restart() throws IOException {
         process.close();
         process = start("kafka.Kafka", config);
         awaitListening();
@@ -124,19 +153,20 @@ public final class KafkaBroker implements AutoCloseable {
         process.await("Kafka listens", () -> LoopbackPorts.isListening(ports.get(0)));
     }
 
-    /** Kafka's storage tool loads much of the broker, so both run in one JVM. The argument is the file of properties. */
+    /** Kafka's storage tool loads much of the broker, so both run in one JVM. The arguments are the file of properties and the cluster's id. */
     public static final class FormatAndRun {
         private FormatAndRun() {}
 
         public static void main(String[] arguments) throws ReflectiveOperationException {
-            String[] format = {"format", "--cluster-id=" + Uuid.randomUuid(), "--config=" + arguments[0]};
+            String[] format = {"format", "--cluster-id=" + arguments[1], "--config=" + arguments[0]};
             Object status = Class.forName("kafka.tools.StorageTool")
                     .getMethod("execute", String[].class, PrintStream.class)
                     .invoke(null, format, System.err);
             if (!status.equals(0)) {
                 throw new IllegalStateException("the storage tool has ended with " + status);
             }
-            Class.forName("kafka.Kafka").getMethod("main", String[].class).invoke(null, (Object) arguments);
+            Class.forName("kafka.Kafka").getMethod("main", String[].class).invoke(null, (Object)
+                    new String[] {arguments[0]});
         }
     }
 

@@ -82,7 +82,8 @@ public final class SourceKafka implements AutoCloseable {
     }
 
     void killAndRestart() throws IOException {
-        broker.killAndRestart();
+        broker.kill();
+        broker.restart();
     }
 
     /** Writes the file of this source. */
