@@ -199,6 +199,24 @@ class LinkSwitchTest {
         assertFalse(Files.exists(directory.resolve("quorate-uncopied")));
     }
 
+    @Test
+    @DisplayName("explain says that appends are served only where they are, before a switch and after it")
+    void explains() {
+        assertExplained(east, west);
+
+        ok(west, "link reverse dr --source-bootstrap " + east);
+
+        assertExplained(west, east);
+    }
+
+    private void assertExplained(String writer, String standby) {
+        assertSays(
+                ": appends and reads are served", ok(writer, "explain orders").out());
+        String copy = ok(standby, "explain orders").out();
+        assertSays(": reads are served", copy);
+        assertSays("appends are refused as TOPIC_LINKED until link \"dr\"", copy);
+    }
+
     /** The ways in which an application uses its own checkpoints. */
     enum Application {
         RESUMES_AT_THEM,

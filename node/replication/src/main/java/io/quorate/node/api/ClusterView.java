@@ -216,6 +216,7 @@ public record ClusterView(
      * @param settings the effective settings, with the cluster's limits applied
      * @param earlierPartitionCounts the numbers of partitions from which the topic has grown, rising
      * @param fullNamespace the prefix of its namespace while that is at its limit of stored bytes
+     * @param link the link that keeps clients from appending, until its promotion is finished
      */
     public record TopicView(
             String name,
@@ -224,7 +225,27 @@ public record ClusterView(
             List<PartitionView> partitions,
             List<Integer> earlierPartitionCounts,
             String unfinishedRestore,
-            Optional<String> fullNamespace) {
+            Optional<String> fullNamespace,
+            Optional<String> link) {
+        public TopicView(
+                String name,
+                int replicationFactor,
+                TopicSettings settings,
+                List<PartitionView> partitions,
+                List<Integer> earlierPartitionCounts,
+                String unfinishedRestore,
+                Optional<String> fullNamespace) {
+            this(
+                    name,
+                    replicationFactor,
+                    settings,
+                    partitions,
+                    earlierPartitionCounts,
+                    unfinishedRestore,
+                    fullNamespace,
+                    Optional.empty());
+        }
+
         public TopicView {
             partitions = List.copyOf(partitions);
             earlierPartitionCounts = List.copyOf(earlierPartitionCounts);
@@ -244,7 +265,8 @@ public record ClusterView(
                                     .toList(),
                             earlierPartitionCounts,
                             unfinishedRestore,
-                            fullNamespace);
+                            fullNamespace,
+                            link);
         }
     }
 

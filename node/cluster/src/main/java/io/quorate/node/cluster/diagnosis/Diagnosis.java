@@ -97,6 +97,9 @@ final class Diagnosis {
             if (topic.hasFullNamespace()) {
                 addFullNamespace(topic.getFullNamespace());
             }
+            if (topic.hasLink()) {
+                addLink(topic.getLink());
+            }
         });
         addRegistry();
         addRefusals();
@@ -114,8 +117,9 @@ final class Diagnosis {
                 .filter(node -> !evidence.answers().containsKey(node))
                 .sorted()
                 .toList();
+        String served = findings.has(Cause.TOPIC_LINKED) ? "reads" : "appends and reads";
         return unreported.isEmpty()
-                ? "appends and reads are served, all " + group.replicas().size() + " replicas are there"
+                ? served + " are served, all " + group.replicas().size() + " replicas are there"
                 : ClusterDiagnosis.noneKnown("problem", unreported);
     }
 
@@ -128,6 +132,16 @@ final class Diagnosis {
                 List.of(),
                 "trim or delete its topics, shorten their retention, or ask an administrator of the cluster for "
                         + Limit.STORED_BYTES.cure(prefix));
+    }
+
+    /** A standby is meant to refuse appends, so that is no problem. */
+    private void addLink(String link) {
+        findings.add(
+                Cause.TOPIC_LINKED,
+                Severity.INFO,
+                "appends are refused as TOPIC_LINKED until link \"" + link + "\" has promoted this topic",
+                List.of(),
+                "`quorate link describe " + link + "` shows its state");
     }
 
     private void addRegistry() {

@@ -30,6 +30,8 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         TOPIC_RECREATED,
         /** Its restore runs, or has failed. */
         TOPIC_RESTORING,
+        /** A link copies or fences it, so only reads are served. */
+        TOPIC_LINKED,
         NO_QUORUM,
         LEADER_WITHOUT_MAJORITY,
         ELECTION,

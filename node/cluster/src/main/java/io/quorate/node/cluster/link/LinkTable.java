@@ -126,9 +126,14 @@ public final class LinkTable {
 
     /** True until all partitions of the topic take appends. */
     public boolean isLinked(String topic) {
+        return linkOf(topic).isPresent();
+    }
+
+    /** Empty once all partitions of the topic take appends. */
+    public Optional<String> linkOf(String topic) {
         return topic(topic)
                 .filter(found -> found.getStage() != Stage.STAGE_PROMOTED)
-                .isPresent();
+                .map(StoredLinkedTopic::getLink);
     }
 
     /** Every writer asks. A partition refuses it too, but only once its leader has logged that it follows the link. */

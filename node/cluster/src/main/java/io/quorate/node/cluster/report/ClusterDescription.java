@@ -290,7 +290,8 @@ public final class ClusterDescription {
                         .namespaces()
                         .of(topic.name())
                         .filter(Namespace::full)
-                        .map(Namespace::prefix));
+                        .map(Namespace::prefix),
+                metadata.registry().links().linkOf(topic.name()));
     }
 
     public ClusterView.PartitionView partition(TopicState topic, int number) {

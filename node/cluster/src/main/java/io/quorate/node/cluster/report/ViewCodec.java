@@ -95,6 +95,7 @@ public final class ViewCodec {
             }
         });
         view.fullNamespace().ifPresent(topic::setFullNamespace);
+        view.link().ifPresent(topic::setLink);
         view.partitions().forEach(partition -> topic.addPartitions(toProto(partition)));
         return topic.build();
     }
