@@ -217,6 +217,12 @@ class LinkSwitchTest {
         assertSays("appends are refused as TOPIC_LINKED until link \"dr\"", copy);
     }
 
+    @Test
+    @DisplayName("a read as a copied group ends after its timeout, and names the link as the cause")
+    void readsAsCopiedGroup() {
+        assertRefused("a link copies the group's offsets", west, "read orders --group billing --timeout 5s");
+    }
+
     /** The ways in which an application uses its own checkpoints. */
     enum Application {
         RESUMES_AT_THEM,

@@ -10,6 +10,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.Progress;
 import io.quorate.client.consumer.TopicPartition;
 import java.time.Duration;
@@ -167,7 +168,12 @@ final class GroupReader {
             if (member.assignment().stream()
                     .allMatch(each -> member.fencingToken(each).isEmpty())) {
                 // A member that may read nothing meets no trouble. This call fails if the coordinator is gone.
-                client.groups().describe(group);
+                GroupDescription found = client.groups().describe(group);
+                // Only a link gives trouble to a group without members.
+                found.trouble().filter(any -> found.members().isEmpty()).ifPresent(trouble -> {
+                    throw CliException.precondition(
+                            "TOPIC_LINKED", trouble, "read without --group, or wait for the promotion with --follow");
+                });
             }
         }
     }
