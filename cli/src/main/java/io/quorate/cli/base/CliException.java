@@ -174,7 +174,7 @@ public final class CliException extends RuntimeException {
             case "UNKNOWN_QUEUE" -> "quorate queue list shows the queues and their topics";
             case "UNKNOWN_LINK" -> "quorate link list shows the links";
             case "LINK_EXISTS" -> "quorate link describe NAME shows it";
-            case "TOPIC_LINKED" -> "a link copies the topic until its promotion; quorate link list shows the links";
+            case "TOPIC_LINKED" -> "a link copies the topic, or has fenced it; quorate link list shows the links";
             case "GROUP_NOT_EMPTY" -> "stop the members first; quorate group describe NAME shows them";
             case "GROUP_CONFLICT", "MEMBER_FENCED", "NOT_OWNER", "UNKNOWN_MEMBER" ->
                 "quorate group describe NAME shows the members and their partitions";

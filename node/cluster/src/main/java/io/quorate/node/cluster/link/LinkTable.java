@@ -141,10 +141,17 @@ public final class LinkTable {
         return topics.isEmpty()
                 ? Optional.empty()
                 : topic(topic).filter(LinkTable::isCopied).map(linked -> Refusal.of(
-                                Reason.TOPIC_LINKED,
-                                "link \"" + linked.getLink() + "\" copies topic \"" + topic
-                                        + "\", so only that link changes it until its promotion")
+                                Reason.TOPIC_LINKED, whyOnlyLinkWrites(linked))
                         .retryAfter(RETRY_MILLIS));
+    }
+
+    private String whyOnlyLinkWrites(StoredLinkedTopic topic) {
+        String name = "link \"" + topic.getLink() + "\"";
+        StoredLink link = links.get(topic.getLink());
+        return link != null && link.getFenced()
+                ? "a reversal of " + name + " has fenced topic \"" + topic.getTopic()
+                        + "\"; let it finish or repeat its command, and then write in the other cluster"
+                : name + " copies topic \"" + topic.getTopic() + "\", so only that link changes it until its promotion";
     }
 
     /** Tiering is this cluster's own. Any other setting is the source's, and may remove records that the source keeps. */

@@ -602,6 +602,16 @@ class ReversalTest {
     }
 
     @Test
+    @DisplayName("that is not finished is named to writers at the source, for whom no promotion is the cure")
+    void namesFence() {
+        fenceEast();
+
+        Result<?> opened = east.leader(ORDERS).api().openAppend(ORDERS, OptionalLong.empty());
+
+        assertHas(VirtualCluster.refusalOf(opened).message(), "has fenced topic \"orders\"; let it finish or repeat");
+    }
+
+    @Test
     @DisplayName("that has crossed another gives no offset twice if both are given up by force")
     void crossed() {
         fenceEast();
