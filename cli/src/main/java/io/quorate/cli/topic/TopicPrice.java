@@ -307,7 +307,7 @@ final class TopicPrice {
     /** The counts are those of offsets. */
     private String holes() {
         return topic.settings().containsKey(TopicSetting.COMPACTION.name())
-                ? "; that counts the records that compaction has removed, too"
+                ? "; that counts holes too, such as those of compaction or a link"
                 : "";
     }
 

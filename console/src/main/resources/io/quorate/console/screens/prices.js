@@ -50,7 +50,7 @@ export async function priceOfTrim(topic, partition, offset) {
   }
   const [low, high] = [BigInt(tail.lowWatermark), BigInt(tail.highWatermark)];
   const first = clamp(BigInt(offset), low, high);
-  const holes = tail.mayHaveHoles ? ' That counts the records that compaction has removed, too.' : '';
+  const holes = tail.mayHaveHoles ? ' That counts holes too, such as those of compaction or a link.' : '';
   return notice('warn', `This deletes ${plural(first - low, 'record')} for good, and keeps ${plural(high - first, 'record')}.${holes}`);
 }
 
