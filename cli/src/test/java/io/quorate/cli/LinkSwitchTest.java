@@ -214,7 +214,7 @@ class LinkSwitchTest {
                 ": appends and reads are served", ok(writer, "explain orders").out());
         String copy = ok(standby, "explain orders").out();
         assertSays(": reads are served", copy);
-        assertSays("appends are refused as TOPIC_LINKED until link \"dr\"", copy);
+        assertSays("appends are refused as TOPIC_LINKED, because link \"dr\"", copy);
     }
 
     @Test

@@ -139,7 +139,7 @@ final class Diagnosis {
         findings.add(
                 Cause.TOPIC_LINKED,
                 Severity.INFO,
-                "appends are refused as TOPIC_LINKED until link \"" + link + "\" has promoted this topic",
+                "appends are refused as TOPIC_LINKED, because link \"" + link + "\" copies this topic or has fenced it",
                 List.of(),
                 "`quorate link describe " + link + "` shows its state");
     }

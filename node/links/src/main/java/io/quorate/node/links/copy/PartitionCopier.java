@@ -74,7 +74,12 @@ final class PartitionCopier {
     }
 
     /** A batch of the source that is damaged or too large. */
-    private record BadBatch(long offset, String why) {}
+    private record BadBatch(long offset, String why) {
+        /** @param later another trouble, or empty */
+        String before(String later) {
+            return later.isEmpty() ? why : why + ". Since then, " + later;
+        }
+    }
 
     private final NodeContext node;
     private final GroupName name;
@@ -490,7 +495,7 @@ final class PartitionCopier {
                         + " on, though its log goes further; check its quotas and its tier,"
                         + " or append a record with a new key there if compaction has removed its last ones";
         if (badBatch != null && fetchOffset() <= badBatch.offset()) {
-            noteStall(badBatch.why() + (empty.isEmpty() ? "" : ". Since then, " + empty));
+            noteStall(badBatch.before(empty));
         } else {
             endStall();
             trouble = empty;
@@ -502,7 +507,7 @@ final class PartitionCopier {
         if (badBatch == null) {
             endStall();
         }
-        trouble = refusal.message();
+        trouble = badBatch == null ? refusal.message() : badBatch.before(refusal.message());
         pause(refusal.reason() == Reason.NOT_LEADER ? SHORT_PAUSE_MILLIS : PAUSE_MILLIS);
     }
 

@@ -20,8 +20,8 @@ public final class LinkRefusals {
     public static Refusal linked(GroupName group) {
         return Refusal.of(
                         Reason.TOPIC_LINKED,
-                        "a link copies " + group.label() + " from another cluster, and only the link may change it;"
-                                + " wait until quorate link promote ends the copy for good")
+                        "a link copies " + group.label() + " or has fenced it, so only the link may change it;"
+                                + " quorate link list shows the links")
                 .with("topic", group.topic())
                 .retryAfter(LINKED_RETRY_MILLIS);
     }

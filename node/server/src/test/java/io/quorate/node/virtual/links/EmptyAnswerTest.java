@@ -156,7 +156,10 @@ class EmptyAnswerTest {
             linked.cluster.run(8_000);
         }
 
-        assertEquals(State.STATE_HALTED, stateOf(linked.describe(), "table"));
+        source.mayRead = false;
+        LinkDescription link = linked.awaitTrouble("PERMISSION_DENIED");
+        assertEquals(State.STATE_HALTED, stateOf(link, "table"));
+        assertTrue(link.getTroublesList().toString().contains("CORRUPT_BATCH"), link::toString);
     }
 
     @Test
