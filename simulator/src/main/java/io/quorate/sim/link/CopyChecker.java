@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** Compares a cluster with the model of Kafka that it copies, during a {@link Move} and after it. */
 final class CopyChecker {
@@ -37,6 +38,9 @@ final class CopyChecker {
     /** Rises with each recovery or restore, which ends the promises of earlier answers. */
     private int breaks;
 
+    /** The names of the partitions in which a recovery has replaced damaged records by empty ones. */
+    private final Set<String> damaged = new TreeSet<>();
+
     CopyChecker(Region region, KafkaSide kafka) {
         this.region = region;
         this.kafka = kafka;
@@ -51,7 +55,8 @@ final class CopyChecker {
         return applicationUntilMillis > 0;
     }
 
-    void onBreak() {
+    void onBreak(Set<String> damagedPartitions) {
+        damaged.addAll(damagedPartitions);
         breaks++;
         seen.clear();
         applicationUntilMillis = 0;
@@ -64,7 +69,7 @@ final class CopyChecker {
             if (topic.getState() == LinkedTopic.State.STATE_HALTED) {
                 region.cluster.sightings.met(RareState.LINK_HALTED);
                 Violation.require(
-                        logs.stream().anyMatch(SourceLog::hasChanged)
+                        logs.stream().anyMatch(log -> log.hasChanged() || damaged.contains(log.partition.toString()))
                                 || (breaks > 0 && summary.contains("promoted before a recovery")),
                         Invariant.CHANGED_HISTORY_HALTS,
                         "the source has lost nothing of %s, but: %s",
@@ -117,6 +122,9 @@ final class CopyChecker {
                 hasOwn = true;
                 continue;
             }
+            if (isMarker(name, row.getValue())) {
+                continue;
+            }
             SourceLog.Written record = source.find(row.getKey(), row.getValue())
                     .orElseThrow(() -> Violation.of(
                             Invariant.COPY_EQUALS_SOURCE, "the source of %s has never committed %s", name, row));
@@ -136,7 +144,10 @@ final class CopyChecker {
             boolean isPassed =
                     last != null && record.entry.offset < last.entry.offset && record.history <= last.history;
             Violation.require(
-                    !isPassed || held.contains(record) || !source.mustBeCopied(record),
+                    !isPassed
+                            || held.contains(record)
+                            || isMarker(name, copy.rows().get(record.entry.offset))
+                            || !source.mustBeCopied(record),
                     Invariant.COPY_EQUALS_SOURCE,
                     "%s lacks %s",
                     name,
@@ -156,6 +167,11 @@ final class CopyChecker {
         region.metIf(source.isCompacted && copy.marks().floor() > 0, RareState.COPY_COMPACTED);
         requireLostRecordsKept(source, copy, held);
         return held;
+    }
+
+    /** Such a record does not count as copied, so the link must promise nothing for it. */
+    private boolean isMarker(TopicPartition partition, @Nullable Row row) {
+        return row != null && row.key().isEmpty() && damaged.contains(partition.toString());
     }
 
     /** A restore of the cluster drops a base that has only holes, so the log then begins at its floor. */

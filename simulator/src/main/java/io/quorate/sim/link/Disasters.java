@@ -26,6 +26,7 @@ import io.quorate.sim.time.Timeline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
 
@@ -41,6 +42,9 @@ final class Disasters {
 
     /** The nodes that have an empty disk since a recovery. */
     private final List<UncheckedNode> emptied = new ArrayList<>();
+
+    /** The names of the partitions in which a recovery has given up entries. A crash may tear the newest ones. */
+    final Set<String> damaged = new TreeSet<>();
 
     /** Call it before the nodes start. */
     Disasters(Region region) {
@@ -117,6 +121,9 @@ final class Disasters {
             return false;
         }
         region.note("> recover from n" + survivor.id() + ": " + plan.describe());
+        plan.describe().stream()
+                .filter(line -> line.contains("empty entries replace the damaged ones"))
+                .forEach(line -> damaged.add(line.substring(0, line.indexOf(':'))));
         Recovery.apply(survivor.disk(), MachineDisk.DATA_DIRECTORY, Optional.of(plan), cluster.wallMillis());
         gone.forEach(UncheckedNode::wipe);
         emptied.addAll(gone);

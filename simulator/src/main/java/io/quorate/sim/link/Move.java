@@ -128,7 +128,7 @@ final class Move {
     private void meetDisaster() {
         if (disasters.mayStrike(this::work)) {
             breakMillis = cluster.wallMillis();
-            checker.onBreak();
+            checker.onBreak(disasters.damaged);
             acknowledged.clear();
         }
         region.faults.end();

@@ -42,6 +42,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -380,6 +381,10 @@ public final class ClusterRestore {
                 point.registry()
                         .restoredAs(
                                 topics.stream().map(RestoredTopic::state).toList(),
+                                losses.stream()
+                                        .filter(loss -> loss.toOffset() != Loss.END)
+                                        .map(loss -> loss.group().topic())
+                                        .collect(Collectors.toSet()),
                                 newest,
                                 users.registry(),
                                 StoredArchive.Source.newBuilder()

@@ -491,6 +491,22 @@ public final class LinkTable {
         return isCopied(topic) ? topic.toBuilder().clearCopiedUntilMs().build() : topic;
     }
 
+    /** @param isDamaged by group id: whether empty records may have replaced some of a partition's */
+    public void onLoss(Predicate<Long> isDamaged) {
+        topics.replaceAll(
+                (name, topic) -> groupIds.apply(name).stream().anyMatch(isDamaged) ? afterLoss(topic) : topic);
+    }
+
+    /** The source may still have those records. The new attachment voids all that the partitions have reported. */
+    public static StoredLinkedTopic afterLoss(StoredLinkedTopic topic) {
+        return isCopied(topic)
+                ? topic.toBuilder()
+                        .setMayLackRecords(true)
+                        .setAttachments(topic.getAttachments() + 1)
+                        .build()
+                : topic;
+    }
+
     public void replaceAll(List<StoredLink> allLinks, List<StoredLinkedTopic> allTopics) {
         links.clear();
         topics.clear();

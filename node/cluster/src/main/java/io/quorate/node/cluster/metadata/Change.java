@@ -168,8 +168,11 @@ public sealed interface Change {
         /** @param incarnation the node's disk id */
         public record Member(NodeId node, int admission, long incarnation) {}
 
-        /** @param source the member that is the partition's only voter now */
-        public record Restart(long groupId, NodeId source) {}
+        /**
+         * @param source the member that is the partition's only voter now
+         * @param isDamaged whether empty records may have replaced damaged ones in its log
+         */
+        public record Restart(long groupId, NodeId source, boolean isDamaged) {}
 
         public Recover {
             members = List.copyOf(members);

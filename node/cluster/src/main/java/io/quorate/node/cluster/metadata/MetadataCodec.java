@@ -161,7 +161,8 @@ public final class MetadataCodec {
         recover.partitions().forEach(restart -> command.addPartitionsBuilder()
                 .setGroupId(restart.groupId())
                 .setSourceNodeId(MemberId.node(restart.source()).value())
-                .setTenure(MemberId.tenure(restart.source())));
+                .setTenure(MemberId.tenure(restart.source()))
+                .setDamaged(restart.isDamaged()));
         return command;
     }
 
@@ -175,7 +176,8 @@ public final class MetadataCodec {
                 command.getPartitionsList().stream()
                         .map(restart -> new Change.Recover.Restart(
                                 restart.getGroupId(),
-                                MemberId.of(new NodeId(restart.getSourceNodeId()), restart.getTenure())))
+                                MemberId.of(new NodeId(restart.getSourceNodeId()), restart.getTenure()),
+                                restart.getDamaged()))
                         .toList());
     }
 

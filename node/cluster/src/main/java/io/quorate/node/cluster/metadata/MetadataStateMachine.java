@@ -22,6 +22,7 @@ import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.replication.partition.PartitionRefusals;
@@ -283,6 +284,10 @@ public final class MetadataStateMachine implements StateMachine {
         if (Breaks.lieBetween(appliedTerm, entry.term())) {
             setArchive(withoutFolder(archive));
             links.onBreak();
+            // A recovery or a restore begins with new members, and names its losses. A lost journal does neither.
+            if (entry.type() != EntryType.MEMBERSHIP) {
+                links.onLoss(any -> true);
+            }
         }
         appliedTerm = entry.term();
         if (entry.type() == EntryType.COMMAND) {
@@ -331,11 +336,13 @@ public final class MetadataStateMachine implements StateMachine {
      * The state with which a restored cluster begins. It names no node, so nothing in it leads to the source's machines.
      *
      * @param restored the topics, with their new places
+     * @param damaged the names of those in which empty records replace lost ones
      * @param newest the latest registry of the source, whose feature level counts
      * @param users has the users and their rights, so that revoked ones stay out
      */
     public Payload restoredAs(
             List<TopicState> restored,
+            Set<String> damaged,
             MetadataStateMachine newest,
             MetadataStateMachine users,
             StoredArchive.Source source) {
@@ -363,6 +370,7 @@ public final class MetadataStateMachine implements StateMachine {
                         .toList(),
                 links.topicsNamed(names::contains).stream()
                         .map(LinkTable::afterBreak)
+                        .map(topic -> damaged.contains(topic.getTopic()) ? LinkTable.afterLoss(topic) : topic)
                         .toList());
     }
 
@@ -533,6 +541,10 @@ public final class MetadataStateMachine implements StateMachine {
                 && (before == null || before.isMember())
                 && !changed.node().equals(before);
         if (lost) {
+            // After a lost journal, the node goes on with the logs of which no other node has a replica.
+            links.onLoss(groupId -> partition(groupId).orElseThrow().holders().stream()
+                    .map(MemberId::node)
+                    .allMatch(admit.node()::equals));
             // The node's replicas are lost. It gets a new tenure in all its partitions at once.
             for (TopicState topic : List.copyOf(topics.values())) {
                 put(new TopicState(
@@ -551,6 +563,11 @@ public final class MetadataStateMachine implements StateMachine {
     private Outcome recover(Change.Recover recover) {
         nextGroupId = Math.max(nextGroupId, recover.nextGroupId());
         links.onBreak();
+        Set<Long> damaged = new TreeSet<>();
+        recover.partitions().stream()
+                .filter(Change.Recover.Restart::isDamaged)
+                .forEach(restart -> damaged.add(restart.groupId()));
+        links.onLoss(damaged::contains);
         recover.members().forEach(nodes::recover);
         Map<Long, NodeId> sources = new TreeMap<>();
         recover.partitions().forEach(restart -> sources.put(restart.groupId(), restart.source()));

@@ -224,7 +224,8 @@ final class PlanExecution {
                         .toList(),
                 plan.getGroupsList().stream()
                         .filter(group -> group.getGroupId() != Survey.REGISTRY && group.getSourceNodeId() != 0)
-                        .map(group -> new Change.Recover.Restart(group.getGroupId(), sourceOf(group)))
+                        .map(group ->
+                                new Change.Recover.Restart(group.getGroupId(), sourceOf(group), group.getDamaged()))
                         .toList());
     }
 

@@ -116,7 +116,7 @@ class MetadataStateMachineTest {
                 new Change.Recover(
                         1_000_007,
                         List.of(new Change.Recover.Member(new NodeId(2), 1, -7)),
-                        List.of(new Change.Recover.Restart(1, new NodeId(0x30002)))),
+                        List.of(new Change.Recover.Restart(1, new NodeId(0x30002), true))),
                 new Change.AlterSettings(Map.of("num.partitions", "6", "later", "")),
                 new Change.RaiseFeatureLevel(Feature.HIGHEST_LEVEL),
                 new Change.CreateTopic(

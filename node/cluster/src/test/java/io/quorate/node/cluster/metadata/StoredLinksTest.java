@@ -19,6 +19,7 @@ import io.quorate.v1.UncopiedTopic;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,7 +76,7 @@ class StoredLinksTest {
                         + "4802" + "520a08031004" + "1a0408011002" // attachments, join, its kept records
                         + "580b" + "62010c" // copied until, source's ends
                         + "6801" + "7001" + "7a0106" // forced, may differ, ends of the records
-                        + "8201030a0105", // partners
+                        + "8201030a0105" + "880101", // partners, may lack records
                 StoredLinkedTopic.newBuilder()
                         .setTopic("t")
                         .setLink("l")
@@ -98,7 +99,8 @@ class StoredLinksTest {
                         .setForced(true)
                         .setMayDiffer(true)
                         .addRecordsEnds(6)
-                        .addPartners(StoredLinkedTopic.Partners.newBuilder().addGroupIds(5)));
+                        .addPartners(StoredLinkedTopic.Partners.newBuilder().addGroupIds(5))
+                        .setMayLackRecords(true));
     }
 
     private static MetadataStateMachine withStandby() {
@@ -121,7 +123,8 @@ class StoredLinksTest {
                             .setAdvance(ChangeLinksCommand.Topics.newBuilder().setPromotedLink("l"))
                             .build());
         }
-        Payload state = withStandby().restoredAs(List.of(), newest, newest, StoredArchive.Source.getDefaultInstance());
+        Payload state = withStandby()
+                .restoredAs(List.of(), Set.of(), newest, newest, StoredArchive.Source.getDefaultInstance());
 
         MetadataStateMachine restored = new MetadataStateMachine((id, outcome) -> {});
         restored.restore(new GroupSnapshot(new EntryId(1, 9), 0, state, Payload.EMPTY));

@@ -157,7 +157,7 @@ class ReportsTest {
         Change.Recover recover = new Change.Recover(
                 0,
                 Collections.nCopies(NODES, new Change.Recover.Member(new NodeId(65_535), 1_000, 1)),
-                Collections.nCopies(MetadataLimits.MAX_PARTITIONS, new Change.Recover.Restart(1L << 34, last)));
+                Collections.nCopies(MetadataLimits.MAX_PARTITIONS, new Change.Recover.Restart(1L << 34, last, true)));
 
         int bytes = MetadataCodec.encode(new MetadataCodec.Command(0, recover)).size();
 

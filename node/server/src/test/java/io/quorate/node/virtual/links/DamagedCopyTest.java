@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.links;
+
+import static io.quorate.node.virtual.links.LinkedCluster.stateOf;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.DataDirectory;
+import io.quorate.logstore.LostStateException;
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.archive.restore.ClusterRestore;
+import io.quorate.node.archive.restore.RestorePoint;
+import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.cluster.recovery.LostJournal;
+import io.quorate.node.cluster.recovery.Plan;
+import io.quorate.node.cluster.recovery.Recovery;
+import io.quorate.node.links.source.ModelSource;
+import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.virtual.ArchivedCluster;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.v1.LinkedTopic.State;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@DisplayName(
+        "A copy in which empty records replace damaged ones halts, and equals its source once it is copied anew, after")
+class DamagedCopyTest {
+    private static final Path DATA = Path.of("/data");
+    private static final int BLOCK = 4096;
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    private static final TopicPartition INTACT = new TopicPartition("intact", 0);
+    private static final String TROUBLE = "an accepted loss here may have replaced copied records";
+
+    private LinkedCluster linked;
+    private VirtualCluster cluster;
+
+    private void follow(VirtualCluster machines) {
+        cluster = machines;
+        linked = new LinkedCluster(cluster);
+        linked.source.create(ORDERS.topic(), 1);
+        linked.source.create(INTACT.topic(), 1);
+        linked.follow();
+    }
+
+    /** Each record is an entry. The damage lies before the last one, which a link compares. */
+    private void copy(int records, int bytes) {
+        for (int number = 0; number < records; number++) {
+            for (TopicPartition partition : List.of(ORDERS, INTACT)) {
+                String value = partition.topic() + number + "x".repeat(bytes);
+                linked.source.log(partition.topic(), 0).add(ModelSource.Kind.COMMITTED, "key", value);
+            }
+            linked.awaitCopied();
+        }
+    }
+
+    private long groupId() {
+        return VirtualCluster.marks(linked.leader(ORDERS), ORDERS).groupId();
+    }
+
+    private static boolean rot(SimulatedDisk disk, Path file) {
+        int at = new String(disk.contents(file), ISO_8859_1).indexOf("orders1x");
+        if (at >= 0) {
+            // The journal mends the damage of one block by itself.
+            byte[] contents = disk.contents(file);
+            Arrays.fill(contents, at / BLOCK * BLOCK, (at / BLOCK + 2) * BLOCK, (byte) 7);
+            disk.plant(file, contents);
+        }
+        return at >= 0;
+    }
+
+    private void assertHaltsUntilCopiedAnew() {
+        assertEquals(State.STATE_HALTED, stateOf(linked.awaitTrouble(TROUBLE), ORDERS.topic()));
+        assertNotEquals(linked.recordsAtSource(ORDERS.topic(), 0), linked.records(ORDERS.topic(), 0));
+        assertTrue(linked.obstacles().contains(TROUBLE), linked::obstacles);
+
+        cluster.delete(ORDERS.topic()).value();
+
+        linked.await(
+                "the new copy",
+                link -> link.getTopicsCount() == 2 && stateOf(link, ORDERS.topic()) == State.STATE_FOLLOWING);
+        linked.assertEqual(ORDERS.topic(), 0);
+    }
+
+    private void assertOtherTopicFollows() {
+        linked.await("the other topic", link -> stateOf(link, INTACT.topic()) == State.STATE_FOLLOWING);
+        linked.assertEqual(INTACT.topic(), 0);
+    }
+
+    @Test
+    @DisplayName("a recovery from a damaged log")
+    void recovery() {
+        follow(new VirtualCluster(3));
+        copy(8, 50_000);
+        Path segment = DATA.resolve("groups/" + groupId() + "/00000000000000000001.log");
+        cluster.all().forEach(VirtualNode::kill);
+        SimulatedDisk disk = cluster.node(1).disk();
+        assertTrue(rot(disk, segment));
+
+        Plan plan = Recovery.plan(
+                Recovery.inspect(disk, DATA).orElseThrow().line(), Set.of(2, 3), 2, cluster.currentTimeMillis());
+        Recovery.apply(disk, DATA, Optional.of(plan), cluster.currentTimeMillis());
+        cluster.node(1).start();
+        cluster.awaitReady();
+        for (int gone : List.of(2, 3)) {
+            cluster.node(gone).loseDisk();
+            cluster.node(gone).start();
+            readmit(cluster.node(gone));
+        }
+
+        assertHaltsUntilCopiedAnew();
+        assertOtherTopicFollows();
+    }
+
+    private void readmit(VirtualNode node) {
+        cluster.poll("the readmission", () -> !cluster.change(
+                        new ClusterChange.ReadmitNode(node.id().value()))
+                .isRefused());
+        cluster.awaitReady();
+    }
+
+    @Test
+    @DisplayName("a restore from an archive that lacks a pack")
+    void restore() {
+        ArchivedCluster first = ArchivedCluster.stopped(1);
+        follow(first.cluster);
+        copy(10, 50_000);
+        cluster.poll("a manifest", () -> !first.log(groupId()).manifests().isEmpty());
+        first.awaitReceipt();
+        ArchivedLog log = first.log(groupId());
+        cluster.node(1).kill();
+        cluster.node(1).loseDisk();
+        first.bucket.objects.remove(log.shelf()
+                .keyOfPack(log.newestManifest().base().packs().get(0).location().orElseThrow()));
+
+        RestoreRequest request = new RestoreRequest(
+                Optional.empty(),
+                Optional.empty(),
+                List.of(1),
+                Optional.empty(),
+                false,
+                new RestoreRequest.Reach(true, false, Long.MAX_VALUE),
+                Optional.empty());
+        long nowMillis = cluster.currentTimeMillis();
+        ClusterRestore.plan(cluster.node(1).disk(), DATA, first.bucket, request, RestorePoint.Workers.ONE, nowMillis)
+                .run(1, nowMillis, bytes -> {});
+        first.start();
+
+        assertHaltsUntilCopiedAnew();
+        assertOtherTopicFollows();
+    }
+
+    @ParameterizedTest(name = "nodes: {0}")
+    @ValueSource(ints = {1, 3})
+    @DisplayName("the loss of the journal of its only replica;")
+    void lostJournal(int nodes) {
+        follow(new VirtualCluster(nodes));
+        for (TopicPartition partition : List.of(ORDERS, INTACT)) {
+            keepOnlyOnFirstNode(partition);
+        }
+        copy(4, 1);
+        VirtualNode node = linked.leader(ORDERS);
+        node.kill();
+        assertTrue(rot(node.disk(), DATA.resolve("journal/0")) | rot(node.disk(), DATA.resolve("journal/1")));
+
+        assertThrows(LostStateException.class, node::start);
+        node.kill();
+        try (DataDirectory directory = DataDirectory.open(
+                node.disk(), DATA, cluster.clusterId, node.id().value(), 0)) {
+            LostJournal.find(node.disk(), directory, node.id())
+                    .orElseThrow()
+                    .acceptLoss(77, cluster.currentTimeMillis());
+        }
+        node.start();
+        if (nodes > 1) {
+            readmit(node);
+        }
+        cluster.awaitReady();
+
+        assertHaltsUntilCopiedAnew();
+    }
+
+    /** Only logs that a node flushes together go to its journal. */
+    private void keepOnlyOnFirstNode(TopicPartition partition) {
+        if (cluster.all().size() > 1) {
+            cluster.alter(partition.topic(), TopicSettings.Change.NONE, 0, 1).value();
+            cluster.run(3_000);
+            cluster.change(new ClusterChange.MovePartition(partition.topic(), 0, List.of(1)));
+            cluster.run(3_000);
+        }
+    }
+}
