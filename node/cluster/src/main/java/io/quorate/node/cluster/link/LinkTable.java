@@ -421,6 +421,7 @@ public final class LinkTable {
                 .setCopiedUntilMs(Math.max(known.getCopiedUntilMs(), next.getCopiedUntilMs()))
                 .setCompleteMs(Math.max(known.getCompleteMs(), next.getCompleteMs()))
                 .setMayLackTombstones(known.getMayLackTombstones() || next.getMayLackTombstones())
+                .setMayLackRecords(known.getMayLackRecords() || next.getMayLackRecords())
                 .build();
     }
 
@@ -493,18 +494,21 @@ public final class LinkTable {
 
     /** @param isDamaged by group id: whether empty records may have replaced some of a partition's */
     public void onLoss(Predicate<Long> isDamaged) {
-        topics.replaceAll(
-                (name, topic) -> groupIds.apply(name).stream().anyMatch(isDamaged) ? afterLoss(topic) : topic);
+        afterLosses(isDamaged).forEach(this::attach);
     }
 
-    /** The source may still have those records. The new attachment voids all that the partitions have reported. */
+    /** Returns the records that {@link #onLoss} would store. */
+    public List<StoredLinkedTopic> afterLosses(Predicate<Long> isDamaged) {
+        return topics.values().stream()
+                .filter(topic -> isCopied(topic)
+                        && groupIds.apply(topic.getTopic()).stream().anyMatch(isDamaged))
+                .map(LinkTable::afterLoss)
+                .toList();
+    }
+
+    /** The source may still have those records, so the copy must not pass for equal. */
     public static StoredLinkedTopic afterLoss(StoredLinkedTopic topic) {
-        return isCopied(topic)
-                ? topic.toBuilder()
-                        .setMayLackRecords(true)
-                        .setAttachments(topic.getAttachments() + 1)
-                        .build()
-                : topic;
+        return topic.toBuilder().setMayLackRecords(isCopied(topic)).build();
     }
 
     public void replaceAll(List<StoredLink> allLinks, List<StoredLinkedTopic> allTopics) {

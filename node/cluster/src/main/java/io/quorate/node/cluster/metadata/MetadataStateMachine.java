@@ -284,10 +284,6 @@ public final class MetadataStateMachine implements StateMachine {
         if (Breaks.lieBetween(appliedTerm, entry.term())) {
             setArchive(withoutFolder(archive));
             links.onBreak();
-            // A recovery or a restore begins with new members, and names its losses. A lost journal does neither.
-            if (entry.type() != EntryType.MEMBERSHIP) {
-                links.onLoss(any -> true);
-            }
         }
         appliedTerm = entry.term();
         if (entry.type() == EntryType.COMMAND) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.recovery;
 
+import io.quorate.internal.v1.ChangeLinksCommand;
+import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.JournalSalvage;
@@ -13,6 +15,9 @@ import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.cluster.admission.KnownPeers;
 import io.quorate.node.cluster.admission.KnownPeersFile;
 import io.quorate.node.cluster.admission.LifeFile;
+import io.quorate.node.cluster.link.LinkChange;
+import io.quorate.node.cluster.metadata.Change;
+import io.quorate.node.cluster.metadata.MetadataCodec;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState.PartitionState;
 import io.quorate.node.replication.group.GroupLog;
@@ -85,7 +90,10 @@ public final class LostJournal {
      * @return the sentences of {@link #losses}, and what to do next
      */
     public List<String> acceptLoss(long newDiskId, long nowMillis) {
+        Pass preview = new Pass(true, 0);
+        preview.run();
         Pass pass = new Pass(false, nowMillis);
+        pass.withMarkers.addAll(preview.withMarkers);
         salvage.begin();
         List<String> report = pass.run();
         if (pass.hasPeers()) {
@@ -108,6 +116,9 @@ public final class LostJournal {
         private final boolean isDryRun;
         private final MetadataStateMachine registry = new MetadataStateMachine((request, outcome) -> {});
         private final List<String> report = new ArrayList<>();
+
+        /** The group ids of the logs in which empty records replace lost ones. */
+        private final TreeSet<Long> withMarkers = new TreeSet<>();
 
         private final long nowMillis;
         private long highestTerm;
@@ -194,6 +205,24 @@ public final class LostJournal {
                 entries.forEach(registry::apply);
                 next += entries.size();
             }
+            if (!isDryRun && !hasPeers()) {
+                haltCopies(store, next);
+            }
+        }
+
+        /** Peers do that at the readmission. The new term keeps a repeated attempt from adding older entries behind this one. */
+        private void haltCopies(LogStore store, long index) {
+            List<StoredLinkedTopic> damaged = registry.links().afterLosses(withMarkers::contains);
+            if (!damaged.isEmpty()) {
+                LinkChange change = new LinkChange(ChangeLinksCommand.newBuilder()
+                        .setAdvance(ChangeLinksCommand.Topics.newBuilder().addAllTopics(damaged))
+                        .build());
+                EntryId id = new EntryId(store.hardState().term() + 1, index);
+                Payload command = MetadataCodec.encode(new MetadataCodec.Command(0, new Change.Links(change)));
+                store.putHardState(new HardState(id.term(), Optional.empty()));
+                store.append(List.of(new LogEntry(id, EntryType.COMMAND, 0, 0, 0, command)));
+                store.force();
+            }
         }
 
         private void restore(long groupId) {
@@ -203,6 +232,9 @@ public final class LostJournal {
                 JournalSalvage.Outcome outcome = salvage.restore(
                         groupId, isDryRun, lost -> Optional.of(LossMarker.inPlaceOf(lost)), this::breakLog);
                 describe(outcome.replaced(), losses);
+                if (outcome.replaced().stream().anyMatch(lost -> lost.recordCount() > 0)) {
+                    withMarkers.add(groupId);
+                }
                 if (outcome.mayLackEnd()) {
                     losses.add("records from offset " + outcome.nextOffset()
                             + " on may be lost, and new records get these offsets");

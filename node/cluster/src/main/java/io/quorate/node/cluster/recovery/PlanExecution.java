@@ -225,8 +225,13 @@ final class PlanExecution {
                 plan.getGroupsList().stream()
                         .filter(group -> group.getGroupId() != Survey.REGISTRY && group.getSourceNodeId() != 0)
                         .map(group ->
-                                new Change.Recover.Restart(group.getGroupId(), sourceOf(group), group.getDamaged()))
+                                new Change.Recover.Restart(group.getGroupId(), sourceOf(group), mayHaveMarkers(group)))
                         .toList());
+    }
+
+    /** A node with peers sets its registry aside when it gives up its journal. Its logs then look intact. */
+    private boolean mayHaveMarkers(PlannedGroup group) {
+        return group.getDamaged() || plan.getNodesWithSetAsideList().contains(group.getSourceNodeId());
     }
 
     private Stream<SurveyedPeer> members() {

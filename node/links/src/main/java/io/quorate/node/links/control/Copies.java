@@ -3,7 +3,9 @@ package io.quorate.node.links.control;
 
 import io.quorate.internal.v1.CopyReport;
 import io.quorate.internal.v1.CopyReportRequest;
+import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
+import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
@@ -31,6 +33,8 @@ import java.util.stream.IntStream;
 public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, PartitionReport> reports) {
     public static final ProtobufKind<CopyReportRequest, CopyReport> REPORT =
             new ProtobufKind<>(61, CopyReportRequest.parser(), CopyReport.parser());
+
+    private static final String DAMAGED = "an accepted loss here may have replaced copied records by empty ones";
 
     /** One partition of a linked topic. */
     record Copy(Partition partition, long groupId, long askedNanos, Optional<PartitionReport> report) {
@@ -101,6 +105,11 @@ public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, P
                 .map(TopicState::partitions)
                 .filter(all -> all.get(0).groupId() == topic.getGroupId())
                 .orElse(List.of());
+        // A reversal must still see the ends of a fenced topic, which has records of its own.
+        boolean isDamaged = topic.getMayLackRecords()
+                && LinkTable.isCopied(topic)
+                && registry.links().find(topic.getLink()) instanceof Result.Ok<StoredLink> link
+                && !link.value().getFenced();
         return IntStream.range(0, partitions.size())
                 .mapToObj(number -> {
                     long groupId = partitions.get(number).groupId();
@@ -109,7 +118,8 @@ public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, P
                             groupId,
                             askedNanos,
                             Optional.ofNullable(reports.get(groupId))
-                                    .filter(report -> report.number() == LinkTable.numberOf(topic)));
+                                    .filter(report -> report.number() == LinkTable.numberOf(topic))
+                                    .map(report -> isDamaged ? report.halted(DAMAGED) : report));
                 })
                 .toList();
     }

@@ -260,8 +260,6 @@ final class PartitionCopier {
                                         name,
                                         Freshness.of(ReadConsistency.LEADER),
                                         tail -> tail.ifOkOrElse(this::onFenced, this::onOwnRefusal));
-                    } else if (topic.getMayLackRecords()) {
-                        end("an accepted loss here may have replaced copied records by empty ones");
                     } else {
                         goTo(isChecked ? Phase.READY : Phase.UNPLACED);
                     }

@@ -25,6 +25,23 @@ public record PartitionReport(
         String trouble) {
     private static final int MAX_TEXTS = 100;
 
+    /** The same place, for a cause of a halt that only the registry knows. */
+    public PartitionReport halted(String why) {
+        return new PartitionReport(
+                groupId,
+                number,
+                generation,
+                nextOffset,
+                recordsEnd,
+                isReleased,
+                false,
+                checkedEpoch,
+                checkAgeNanos,
+                missedOffsets,
+                true,
+                why);
+    }
+
     public static CopyReport encode(List<PartitionReport> all) {
         List<String> texts = new ArrayList<>(List.of("its leader has too many troubles to tell them all"));
         CopyReport.Builder report = CopyReport.newBuilder();

@@ -31,6 +31,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,11 +111,7 @@ class DamagedCopyTest {
         SimulatedDisk disk = cluster.node(1).disk();
         assertTrue(rot(disk, segment));
 
-        Plan plan = Recovery.plan(
-                Recovery.inspect(disk, DATA).orElseThrow().line(), Set.of(2, 3), 2, cluster.currentTimeMillis());
-        Recovery.apply(disk, DATA, Optional.of(plan), cluster.currentTimeMillis());
-        cluster.node(1).start();
-        cluster.awaitReady();
+        recover(List.of(1), Set.of(2, 3));
         for (int gone : List.of(2, 3)) {
             cluster.node(gone).loseDisk();
             cluster.node(gone).start();
@@ -123,6 +120,17 @@ class DamagedCopyTest {
 
         assertHaltsUntilCopiedAnew();
         assertOtherTopicFollows();
+    }
+
+    private void recover(List<Integer> survivors, Set<Integer> gone) {
+        List<VirtualNode> nodes = survivors.stream().map(cluster::node).toList();
+        String reports = nodes.stream()
+                .map(node -> Recovery.inspect(node.disk(), DATA).orElseThrow().line())
+                .collect(Collectors.joining("\n"));
+        Plan plan = Recovery.plan(reports, gone, 2, cluster.currentTimeMillis());
+        nodes.forEach(node -> Recovery.apply(node.disk(), DATA, Optional.of(plan), cluster.currentTimeMillis()));
+        nodes.forEach(VirtualNode::start);
+        cluster.awaitReady();
     }
 
     private void readmit(VirtualNode node) {
@@ -167,6 +175,46 @@ class DamagedCopyTest {
     @ValueSource(ints = {1, 3})
     @DisplayName("the loss of the journal of its only replica;")
     void lostJournal(int nodes) {
+        VirtualNode node = loseJournal(nodes);
+
+        node.start();
+        if (nodes > 1) {
+            readmit(node);
+        }
+        cluster.awaitReady();
+
+        assertHaltsUntilCopiedAnew();
+    }
+
+    @Test
+    @DisplayName("such a loss, if only a recovery can bring that node back")
+    void lostJournalOfTwo() {
+        loseJournal(2);
+        cluster.node(2).kill();
+
+        recover(List.of(1, 2), Set.of());
+
+        assertHaltsUntilCopiedAnew();
+    }
+
+    @Test
+    @DisplayName("no mere move of its directory, which is a break too")
+    void adopted() {
+        follow(new VirtualCluster(1));
+        copy(2, 1);
+        VirtualNode node = cluster.node(1);
+        node.kill();
+
+        node.restore(node.backup());
+        node.adopt();
+        node.start();
+        cluster.awaitReady();
+
+        copy(1, 1);
+        assertOtherTopicFollows();
+    }
+
+    private VirtualNode loseJournal(int nodes) {
         follow(new VirtualCluster(nodes));
         for (TopicPartition partition : List.of(ORDERS, INTACT)) {
             keepOnlyOnFirstNode(partition);
@@ -184,13 +232,7 @@ class DamagedCopyTest {
                     .orElseThrow()
                     .acceptLoss(77, cluster.currentTimeMillis());
         }
-        node.start();
-        if (nodes > 1) {
-            readmit(node);
-        }
-        cluster.awaitReady();
-
-        assertHaltsUntilCopiedAnew();
+        return node;
     }
 
     /** Only logs that a node flushes together go to its journal. */
