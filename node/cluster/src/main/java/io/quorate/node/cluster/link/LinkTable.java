@@ -13,6 +13,7 @@ import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.group.UnreadableLogException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +46,7 @@ public final class LinkTable {
 
     private final Map<String, StoredLink> links = new TreeMap<>();
     private final Map<String, StoredLinkedTopic> topics = new TreeMap<>();
+    private final Set<String> damaged = new TreeSet<>();
     private final Function<String, List<Long>> groupIds;
 
     /** @param groupIds gives those of a topic's partitions; none if there is no such topic */
@@ -174,6 +176,10 @@ public final class LinkTable {
             case FENCE -> fence(command.getFence());
             case RESUME -> resume(command.getResume());
             case MISSING -> noteMissing(command.getMissing());
+            case DAMAGED -> {
+                onLoss(command.getDamaged().getTopicsList());
+                yield Optional.empty();
+            }
             case CHANGE_NOT_SET ->
                 throw new UnreadableLogException(
                         "a change of links that this release does not know; a newer one wrote it");
@@ -421,7 +427,6 @@ public final class LinkTable {
                 .setCopiedUntilMs(Math.max(known.getCopiedUntilMs(), next.getCopiedUntilMs()))
                 .setCompleteMs(Math.max(known.getCompleteMs(), next.getCompleteMs()))
                 .setMayLackTombstones(known.getMayLackTombstones() || next.getMayLackTombstones())
-                .setMayLackRecords(known.getMayLackRecords() || next.getMayLackRecords())
                 .build();
     }
 
@@ -455,6 +460,7 @@ public final class LinkTable {
      * @param queues those of the topic. A fenced link remembers them, because its reversal deletes a topic only to replace it
      */
     public void onTopicDeleted(String name, List<WaitingQueue> queues) {
+        damaged.remove(name);
         StoredLinkedTopic deleted = topics.remove(name);
         if (deleted != null && !isCopied(deleted)) {
             links.computeIfPresent(
@@ -492,26 +498,23 @@ public final class LinkTable {
         return isCopied(topic) ? topic.toBuilder().clearCopiedUntilMs().build() : topic;
     }
 
-    /** @param isDamaged by group id: whether empty records may have replaced some of a partition's */
-    public void onLoss(Predicate<Long> isDamaged) {
-        afterLosses(isDamaged).forEach(this::attach);
+    /** Notes topics in which empty records may have replaced others. Another cluster may still have those. */
+    public void onLoss(Collection<String> names) {
+        names.stream().filter(name -> !groupIds.apply(name).isEmpty()).forEach(damaged::add);
     }
 
-    /** Returns the records that {@link #onLoss} would store. */
-    public List<StoredLinkedTopic> afterLosses(Predicate<Long> isDamaged) {
-        return topics.values().stream()
-                .filter(topic -> isCopied(topic)
-                        && groupIds.apply(topic.getTopic()).stream().anyMatch(isDamaged))
-                .map(LinkTable::afterLoss)
-                .toList();
+    /** Such a topic does not pass for equal to another cluster's, as a copy or in a reversal. */
+    public boolean isDamaged(String topic) {
+        return damaged.contains(topic);
     }
 
-    /** The source may still have those records, so the copy must not pass for equal. */
-    public static StoredLinkedTopic afterLoss(StoredLinkedTopic topic) {
-        return topic.toBuilder().setMayLackRecords(isCopied(topic)).build();
+    public List<String> damagedTopics() {
+        return List.copyOf(damaged);
     }
 
-    public void replaceAll(List<StoredLink> allLinks, List<StoredLinkedTopic> allTopics) {
+    public void replaceAll(List<StoredLink> allLinks, List<StoredLinkedTopic> allTopics, List<String> allDamaged) {
+        damaged.clear();
+        damaged.addAll(allDamaged);
         links.clear();
         topics.clear();
         allLinks.forEach(link -> links.put(link.getName(), link));

@@ -45,6 +45,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 
 /**
  * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
@@ -311,6 +312,7 @@ public final class MetadataStateMachine implements StateMachine {
         List<QueueDefinition> allQueues = List.copyOf(queues.all());
         List<StoredLink> allLinks = links.all();
         List<StoredLinkedTopic> linkedTopics = links.topics();
+        List<String> damagedTopics = links.damagedTopics();
         return () -> RegistryCodec.encode(
                 next,
                 level,
@@ -325,7 +327,8 @@ public final class MetadataStateMachine implements StateMachine {
                 restored,
                 allQueues,
                 allLinks,
-                linkedTopics);
+                linkedTopics,
+                damagedTopics);
     }
 
     /**
@@ -366,7 +369,10 @@ public final class MetadataStateMachine implements StateMachine {
                         .toList(),
                 links.topicsNamed(names::contains).stream()
                         .map(LinkTable::afterBreak)
-                        .map(topic -> damaged.contains(topic.getTopic()) ? LinkTable.afterLoss(topic) : topic)
+                        .toList(),
+                names.stream()
+                        .filter(name ->
+                                links.isDamaged(name) || (damaged.contains(name) && featureLevel.isOn(Feature.LINKS)))
                         .toList());
     }
 
@@ -389,7 +395,7 @@ public final class MetadataStateMachine implements StateMachine {
         partitions = 0;
         registry.topics().forEach(this::put);
         queues.replaceAll(registry.queues());
-        links.replaceAll(registry.links(), registry.linkedTopics());
+        links.replaceAll(registry.links(), registry.linkedTopics(), registry.damagedTopics());
         nextGroupId = registry.nextGroupId();
 
         for (TopicState topic : before) {
@@ -538,9 +544,8 @@ public final class MetadataStateMachine implements StateMachine {
                 && !changed.node().equals(before);
         if (lost) {
             // After a lost journal, the node goes on with the logs of which no other node has a replica.
-            links.onLoss(groupId -> partition(groupId).orElseThrow().holders().stream()
-                    .map(MemberId::node)
-                    .allMatch(admit.node()::equals));
+            links.onLoss(damagedTopics(partition ->
+                    partition.holders().stream().map(MemberId::node).allMatch(admit.node()::equals)));
             // The node's replicas are lost. It gets a new tenure in all its partitions at once.
             for (TopicState topic : List.copyOf(topics.values())) {
                 put(new TopicState(
@@ -556,6 +561,15 @@ public final class MetadataStateMachine implements StateMachine {
         return outcome;
     }
 
+    /** The topics with such a partition. None before links exist, because older releases cannot store them. */
+    public List<String> damagedTopics(Predicate<TopicState.PartitionState> isDamaged) {
+        return topics.values().stream()
+                .filter(topic -> featureLevel.isOn(Feature.LINKS)
+                        && topic.partitions().stream().anyMatch(isDamaged))
+                .map(TopicState::name)
+                .toList();
+    }
+
     private Outcome recover(Change.Recover recover) {
         nextGroupId = Math.max(nextGroupId, recover.nextGroupId());
         links.onBreak();
@@ -563,7 +577,7 @@ public final class MetadataStateMachine implements StateMachine {
         recover.partitions().stream()
                 .filter(Change.Recover.Restart::isDamaged)
                 .forEach(restart -> damaged.add(restart.groupId()));
-        links.onLoss(damaged::contains);
+        links.onLoss(damagedTopics(partition -> damaged.contains(partition.groupId())));
         recover.members().forEach(nodes::recover);
         Map<Long, NodeId> sources = new TreeMap<>();
         recover.partitions().forEach(restart -> sources.put(restart.groupId(), restart.source()));

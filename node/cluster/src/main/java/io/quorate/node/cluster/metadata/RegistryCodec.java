@@ -66,7 +66,8 @@ final class RegistryCodec {
             List<StoredRestore> restores,
             List<QueueDefinition> queues,
             List<StoredLink> links,
-            List<StoredLinkedTopic> linkedTopics) {}
+            List<StoredLinkedTopic> linkedTopics,
+            List<String> damagedTopics) {}
 
     /** A setting that has a field of its own, which every release reads. */
     private record OwnField(String name, TopicSetting<Long> setting) {}
@@ -92,7 +93,8 @@ final class RegistryCodec {
             List<StoredRestore> restores,
             List<QueueDefinition> queues,
             List<StoredLink> links,
-            List<StoredLinkedTopic> linkedTopics) {
+            List<StoredLinkedTopic> linkedTopics,
+            List<String> damagedTopics) {
         MetadataState.Builder state = MetadataState.newBuilder()
                 .setVersion(featureLevel == 0 ? VERSION : VERSION_WITH_LEVEL)
                 .setFeatureLevel(featureLevel)
@@ -101,6 +103,7 @@ final class RegistryCodec {
                 .addAllRestores(restores)
                 .addAllLinks(links)
                 .addAllLinkedTopics(linkedTopics)
+                .addAllDamagedTopics(damagedTopics)
                 .addAllSettings(SettingsCodec.encode(settings));
         if (!maintenance.equals(Maintenance.NONE)) {
             state.setMaintenance(MaintenanceCodec.encode(maintenance));
@@ -207,7 +210,8 @@ final class RegistryCodec {
                 state.getRestoresList(),
                 state.getQueuesList().stream().map(DefinitionCodec::decode).toList(),
                 state.getLinksList(),
-                state.getLinkedTopicsList());
+                state.getLinkedTopicsList(),
+                state.getDamagedTopicsList());
     }
 
     private static TopicState decode(RegisteredTopic topic) {

@@ -2,7 +2,6 @@
 package io.quorate.node.cluster.recovery;
 
 import io.quorate.internal.v1.ChangeLinksCommand;
-import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.logstore.CorruptLogException;
 import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.JournalSalvage;
@@ -206,16 +205,16 @@ public final class LostJournal {
                 next += entries.size();
             }
             if (!isDryRun && !hasPeers()) {
-                haltCopies(store, next);
+                noteDamagedTopics(store, next);
             }
         }
 
         /** Peers do that at the readmission. The new term keeps a repeated attempt from adding older entries behind this one. */
-        private void haltCopies(LogStore store, long index) {
-            List<StoredLinkedTopic> damaged = registry.links().afterLosses(withMarkers::contains);
+        private void noteDamagedTopics(LogStore store, long index) {
+            List<String> damaged = registry.damagedTopics(partition -> withMarkers.contains(partition.groupId()));
             if (!damaged.isEmpty()) {
                 LinkChange change = new LinkChange(ChangeLinksCommand.newBuilder()
-                        .setAdvance(ChangeLinksCommand.Topics.newBuilder().addAllTopics(damaged))
+                        .setDamaged(ChangeLinksCommand.Damaged.newBuilder().addAllTopics(damaged))
                         .build());
                 EntryId id = new EntryId(store.hardState().term() + 1, index);
                 Payload command = MetadataCodec.encode(new MetadataCodec.Command(0, new Change.Links(change)));

@@ -76,7 +76,7 @@ class StoredLinksTest {
                         + "4802" + "520a08031004" + "1a0408011002" // attachments, join, its kept records
                         + "580b" + "62010c" // copied until, source's ends
                         + "6801" + "7001" + "7a0106" // forced, may differ, ends of the records
-                        + "8201030a0105" + "880101", // partners, may lack records
+                        + "8201030a0105", // partners
                 StoredLinkedTopic.newBuilder()
                         .setTopic("t")
                         .setLink("l")
@@ -99,8 +99,7 @@ class StoredLinksTest {
                         .setForced(true)
                         .setMayDiffer(true)
                         .addRecordsEnds(6)
-                        .addPartners(StoredLinkedTopic.Partners.newBuilder().addGroupIds(5))
-                        .setMayLackRecords(true));
+                        .addPartners(StoredLinkedTopic.Partners.newBuilder().addGroupIds(5)));
     }
 
     private static MetadataStateMachine withStandby() {

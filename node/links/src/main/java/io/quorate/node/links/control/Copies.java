@@ -105,11 +105,7 @@ public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, P
                 .map(TopicState::partitions)
                 .filter(all -> all.get(0).groupId() == topic.getGroupId())
                 .orElse(List.of());
-        // A reversal must still see the ends of a fenced topic, which has records of its own.
-        boolean isDamaged = topic.getMayLackRecords()
-                && LinkTable.isCopied(topic)
-                && registry.links().find(topic.getLink()) instanceof Result.Ok<StoredLink> link
-                && !link.value().getFenced();
+        boolean isDamaged = isDamaged(topic);
         return IntStream.range(0, partitions.size())
                 .mapToObj(number -> {
                     long groupId = partitions.get(number).groupId();
@@ -125,7 +121,15 @@ public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, P
     }
 
     boolean isHalted(StoredLinkedTopic topic) {
-        return of(topic).stream().anyMatch(Copy::isHalted);
+        return isDamaged(topic) || of(topic).stream().anyMatch(Copy::isHalted);
+    }
+
+    /** A reversal must still see the ends of a fenced topic, which has records of its own. */
+    private boolean isDamaged(StoredLinkedTopic topic) {
+        return registry.links().isDamaged(topic.getTopic())
+                && LinkTable.isCopied(topic)
+                && registry.links().find(topic.getLink()) instanceof Result.Ok<StoredLink> link
+                && !link.value().getFenced();
     }
 
     /** Whether the topic has all partitions of the source, and each has reached this end. */

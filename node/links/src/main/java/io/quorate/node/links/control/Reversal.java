@@ -310,7 +310,9 @@ public final class Reversal {
                 .setName(topic.getTopic())
                 .setGroupId(topic.getGroupId())
                 .setFence(LinkTable.numberOf(topic));
-        boolean fits = !promoted.getMayDiffer() && own.size() <= promoted.getPartitionsCount();
+        boolean fits = !promoted.getMayDiffer()
+                && own.size() <= promoted.getPartitionsCount()
+                && !node.registry().links().isDamaged(topic.getTopic());
         boolean hasMore = false;
         for (Copies.Copy copy : own) {
             int number = copy.partition().number();

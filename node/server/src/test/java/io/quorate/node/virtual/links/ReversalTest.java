@@ -7,14 +7,17 @@ import static io.quorate.node.virtual.links.TwoRegions.append;
 import static io.quorate.node.virtual.links.TwoRegions.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.queue.QueueCatalog;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.queues.api.QueueAdminApi;
@@ -446,6 +449,28 @@ class ReversalTest {
         regions.reverse(east).finish();
         regions.awaitCopied(west);
         assertEquals(offset + 1, append(east, ORDERS, "back"));
+    }
+
+    @Test
+    @DisplayName("copies a topic anew in which the source may have replaced records by empty ones, and no other")
+    void damagedSource() {
+        long orders = idOf(east, "orders");
+        long table = idOf(east, "table");
+        LinkChange damage = new LinkChange(ChangeLinksCommand.newBuilder()
+                .setDamaged(ChangeLinksCommand.Damaged.newBuilder().addTopics("orders"))
+                .build());
+        east.cluster
+                .<Boolean>askMetadataLeader(
+                        "the damage",
+                        (leader, answer) -> leader.sources().metadata().changeLinks(damage, answer))
+                .value();
+
+        regions.reverse(west).finish();
+
+        regions.awaitCopied(east);
+        regions.assertEqual();
+        assertNotEquals(orders, idOf(east, "orders"));
+        assertEquals(table, idOf(east, "table"));
     }
 
     @Test
