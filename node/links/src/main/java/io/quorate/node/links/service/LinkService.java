@@ -73,6 +73,7 @@ public final class LinkService implements NodeService {
     private final FetchRoom room;
     private final Releases releases;
     private final LinkRequests requests;
+    private final AcceptedLosses losses;
 
     /** By name. */
     private final Map<String, Running> running = new TreeMap<>();
@@ -89,6 +90,7 @@ public final class LinkService implements NodeService {
         this.room = new FetchRoom(node.settings().maxInflightBytes() / 2);
         this.releases = new Releases(node.partitions());
         this.requests = new LinkRequests(node, sources, this::leaderOf);
+        this.losses = new AcceptedLosses(node);
         coordinators.holdWhile(topic -> node.registry().links().isLinked(topic));
         node.factory().findLinksIn(partition -> node.registry()
                 .links()
@@ -125,6 +127,7 @@ public final class LinkService implements NodeService {
     public void tick() {
         followAll();
         leaders().forEach(LinkLeader::warn);
+        losses.tell();
     }
 
     @Override

@@ -23,6 +23,7 @@ import io.quorate.raft.RaftCore;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -47,6 +48,7 @@ public final class ReplicaFactory {
 
     private ByteLimits limits = ByteLimits.NONE;
     private Predicate<PartitionReplica> isLinked = PartitionReplica::followsLink;
+    private Consumer<GroupName> beforeLoss = partition -> {};
 
     ReplicaFactory(ReplicaContext context, GroupDirectories directories, ReplicaReports replicas, Prng prng) {
         this.context = context;
@@ -91,6 +93,11 @@ public final class ReplicaFactory {
         isLinked = partition -> registry.test(partition.name());
     }
 
+    /** The listener learns of each attempt to give up the records of a damaged partition, since its outcome may stay unknown. */
+    public void beforeEachLoss(Consumer<GroupName> listener) {
+        beforeLoss = listener;
+    }
+
     public void limitBytes(ByteLimits limits) {
         this.limits = limits;
     }
@@ -132,6 +139,14 @@ public final class ReplicaFactory {
         PartitionReplica partition =
                 new PartitionReplica(context, name, opened.log(), cores, logs, coordinators, limits, settings);
         return new HostedPartition(
-                partition, compactor, queues, limits, each -> isLinked.test(each), opened.base(), settings, recycling);
+                partition,
+                compactor,
+                queues,
+                limits,
+                each -> isLinked.test(each),
+                () -> beforeLoss.accept(name),
+                opened.base(),
+                settings,
+                recycling);
     }
 }

@@ -4,6 +4,7 @@ package io.quorate.node.virtual.links;
 import static io.quorate.node.virtual.links.LinkedCluster.stateOf;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +13,7 @@ import io.quorate.logstore.DataDirectory;
 import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.restore.ClusterRestore;
@@ -23,22 +25,24 @@ import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.links.source.ModelSource;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.virtual.ArchivedCluster;
+import io.quorate.node.virtual.StoredFrame;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.raft.log.EntryType;
 import io.quorate.v1.LinkedTopic.State;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@DisplayName(
-        "A copy in which empty records replace damaged ones halts, and equals its source once it is copied anew, after")
+@DisplayName("A topic in which empty records replace damaged ones")
 class DamagedCopyTest {
     private static final Path DATA = Path.of("/data");
     private static final int BLOCK = 4096;
@@ -102,7 +106,7 @@ class DamagedCopyTest {
     }
 
     @Test
-    @DisplayName("a recovery from a damaged log")
+    @DisplayName("halts as a copy after a recovery, until it is copied anew")
     void recovery() {
         follow(new VirtualCluster(3));
         copy(8, 50_000);
@@ -141,7 +145,7 @@ class DamagedCopyTest {
     }
 
     @Test
-    @DisplayName("a restore from an archive that lacks a pack")
+    @DisplayName("halts as a copy after a restore from an archive that lacks a pack")
     void restore() {
         ArchivedCluster first = ArchivedCluster.stopped(1);
         follow(first.cluster);
@@ -173,7 +177,7 @@ class DamagedCopyTest {
 
     @ParameterizedTest(name = "nodes: {0}")
     @ValueSource(ints = {1, 3})
-    @DisplayName("the loss of the journal of its only replica;")
+    @DisplayName("halts as a copy after its only replica has lost its journal;")
     void lostJournal(int nodes) {
         VirtualNode node = loseJournal(nodes);
 
@@ -187,7 +191,7 @@ class DamagedCopyTest {
     }
 
     @Test
-    @DisplayName("such a loss, if only a recovery can bring that node back")
+    @DisplayName("halts too if only a recovery can bring that node back")
     void lostJournalOfTwo() {
         loseJournal(2);
         cluster.node(2).kill();
@@ -198,7 +202,39 @@ class DamagedCopyTest {
     }
 
     @Test
-    @DisplayName("no mere move of its directory, which is a break too")
+    @DisplayName("is noted in the registry after accept-loss, even if the registry was away then")
+    void acceptLoss() {
+        cluster = VirtualCluster.started(3);
+        cluster.create(ORDERS.topic(), 1, 1, 0).value();
+        List.of("a", "b", "c").forEach(text -> cluster.append(ORDERS, VirtualCluster.plain(text)));
+        VirtualNode node = cluster.leader(ORDERS);
+        Supplier<Boolean> isDamaged = () -> node.sources().registry().links().isDamaged(ORDERS.topic());
+        assertTrue(accept(node).isRefused());
+        cluster.run(3_000);
+        assertFalse(isDamaged.get(), "an intact partition");
+        StoredFrame.killAndList(node, EntryType.RECORDS).get(1).rot(false);
+        node.start();
+        cluster.awaitReady();
+        cluster.run(3_000);
+        List<VirtualNode> others =
+                cluster.all().stream().filter(other -> other != node).toList();
+        others.forEach(VirtualNode::kill);
+
+        accept(node).value();
+        others.forEach(VirtualNode::start);
+
+        cluster.poll("the note", isDamaged::get);
+    }
+
+    private VirtualCluster.Answer<LostRecords> accept(VirtualNode node) {
+        VirtualCluster.Answer<LostRecords> loss = new VirtualCluster.Answer<>();
+        node.api().acceptLoss(ORDERS, Set.of(), loss::take);
+        cluster.await("an answer", loss::isThere);
+        return loss;
+    }
+
+    @Test
+    @DisplayName("is told from one whose directory was only moved, which follows on")
     void adopted() {
         follow(new VirtualCluster(1));
         copy(2, 1);
