@@ -312,7 +312,7 @@ final class LinkStatus {
         return described
                 .setPromotedMs(LinkTable.isCopied(topic) ? 0 : topic.getCompleteMs())
                 .setForced(topic.getForced())
-                .setMayDiffer(topic.getMayDiffer())
+                .setMayDiffer(topic.getMayDiffer() || node.registry().links().isDamaged(topic.getTopic()))
                 .build();
     }
 

@@ -456,14 +456,7 @@ class ReversalTest {
     void damagedSource() {
         long orders = idOf(east, "orders");
         long table = idOf(east, "table");
-        LinkChange damage = new LinkChange(ChangeLinksCommand.newBuilder()
-                .setDamaged(ChangeLinksCommand.Damaged.newBuilder().addTopics("orders"))
-                .build());
-        east.cluster
-                .<Boolean>askMetadataLeader(
-                        "the damage",
-                        (leader, answer) -> leader.sources().metadata().changeLinks(damage, answer))
-                .value();
+        noteDamage(east);
 
         regions.reverse(west).finish();
 
@@ -471,6 +464,29 @@ class ReversalTest {
         regions.assertEqual();
         assertNotEquals(orders, idOf(east, "orders"));
         assertEquals(table, idOf(east, "table"));
+    }
+
+    @Test
+    @DisplayName(
+            "saves a whole topic before it deletes it, if the promoted cluster may have lost some of its older records")
+    void damagedPromoted() {
+        split(0);
+        noteDamage(west);
+
+        regions.reverse(west).finish();
+
+        assertEquals(Set.of("a", "lost", "lost value"), regions.saved);
+    }
+
+    private static void noteDamage(LinkedCluster side) {
+        LinkChange damage = new LinkChange(ChangeLinksCommand.newBuilder()
+                .setDamaged(ChangeLinksCommand.Damaged.newBuilder().addTopics("orders"))
+                .build());
+        side.cluster
+                .<Boolean>askMetadataLeader(
+                        "the damage",
+                        (leader, answer) -> leader.sources().metadata().changeLinks(damage, answer))
+                .value();
     }
 
     @Test
