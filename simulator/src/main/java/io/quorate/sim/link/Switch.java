@@ -23,6 +23,7 @@ import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.PromoteLinkRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,6 +89,7 @@ final class Switch {
     private final Map<Region, InputQueue> queues = new LinkedHashMap<>();
     private final Map<TopicPartition, List<Acknowledged>> acknowledged = new TreeMap<>();
     private final Map<Region, Map<TopicPartition, Promotion>> promotions = new LinkedHashMap<>();
+    private final Set<Region> forcedAtFence = new LinkedHashSet<>();
     private final List<ReverseCommand> reversals = new ArrayList<>();
 
     /** The values of the records that reversals have saved. */
@@ -371,6 +373,9 @@ final class Switch {
         // After an earlier force, a reversal may have deleted the input here, and with it the group's only offset.
         isGroupCopied &= !(hasForced && isUncovered);
         hasForced = true;
+        if (link.getFenced()) {
+            forcedAtFence.add(region);
+        }
         mayLackOutputs |= isUncovered;
         region.command(
                 "promote --force",
@@ -458,11 +463,23 @@ final class Switch {
                             }
                             return settle(writers);
                         });
-        if (writers.isEmpty()) {
+        if (writers.isEmpty() || lacksTopicAfterForce(writers.get(0))) {
             checkWithoutLink();
         } else {
             checkWithStandby(writers.get(0));
         }
+    }
+
+    /** A reversal may delete a topic just before a force ends its fence. The other cluster then keeps that topic for itself. */
+    private boolean lacksTopicAfterForce(Region writer) {
+        return forcedAtFence.contains(writer) && topics().stream().anyMatch(topic -> !has(writer, topic));
+    }
+
+    private static boolean has(Region region, String topic) {
+        return region.cluster
+                .registry()
+                .flatMap(registry -> registry.topic(topic))
+                .isPresent();
     }
 
     /** The request of an interrupted command may still be under way. A dry run that would disturb it is refused until its end. */
@@ -504,10 +521,7 @@ final class Switch {
     private void checkWithoutLink() {
         for (TopicPartition partition : partitions) {
             List<ReadLog> logs = regions.stream()
-                    .filter(region -> region.cluster
-                            .registry()
-                            .flatMap(registry -> registry.topic(partition.topic()))
-                            .isPresent())
+                    .filter(region -> has(region, partition.topic()))
                     .map(region -> region.await("a read", ReadLog.of(partition)))
                     .toList();
             requireRecords(partition, logs, Long.MAX_VALUE, Invariant.PROMOTION_LOSES_NOTHING);
