@@ -156,7 +156,8 @@ public final class SimulatedNetwork {
     public void echo(int node, long groupId, int forMillis) {
         Echo echo = new Echo(node, groupId, time.nowMillis() + forMillis, new TreeSet<>());
         echoes.add(echo);
-        PeerMessage.Status last = lastStatus.get(node);
+        // A node that is stopping may have left the network already.
+        PeerMessage.Status last = endpoints[node] == null ? null : lastStatus.get(node);
         for (int peer = 1; last != null && peer < endpoints.length; peer++) {
             if (peer != node && isConnected(node, peer)) {
                 transmit(node, peer, PeerWire.encode(resigning(last, groupId)), false, 0);
