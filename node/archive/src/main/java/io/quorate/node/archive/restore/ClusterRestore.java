@@ -384,7 +384,7 @@ public final class ClusterRestore {
                                 losses.stream()
                                         .filter(loss -> loss.toOffset() != Loss.END)
                                         .map(loss -> loss.group().topic())
-                                        .collect(Collectors.toSet()),
+                                        .collect(Collectors.toCollection(TreeSet::new)),
                                 newest,
                                 users.registry(),
                                 StoredArchive.Source.newBuilder()

@@ -258,7 +258,8 @@ class DamagedCopyTest {
         copy(4, 1);
         VirtualNode node = linked.leader(ORDERS);
         node.kill();
-        assertTrue(rot(node.disk(), DATA.resolve("journal/0")) | rot(node.disk(), DATA.resolve("journal/1")));
+        boolean isInFirst = rot(node.disk(), DATA.resolve("journal/0"));
+        assertTrue(rot(node.disk(), DATA.resolve("journal/1")) || isInFirst);
 
         assertThrows(LostStateException.class, node::start);
         node.kill();
