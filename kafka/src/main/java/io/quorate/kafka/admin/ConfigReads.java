@@ -82,7 +82,11 @@ record ConfigReads(Protocol.Host host) {
             return Lookups.topic(grant, resource.name())
                     // The topic may be newer than this registry.
                     .mapRefusal(unknown -> current ? unknown : Lookups.NOT_CURRENT)
-                    .map(topic -> TopicConfigs.describe(topic, host.settings().maxBatchBytes(), isForLink));
+                    .map(topic -> TopicConfigs.describe(
+                            topic,
+                            host.settings().maxBatchBytes(),
+                            isForLink,
+                            host.door().has(Feature.LINKS)));
         }
         String self = String.valueOf(host.settings().nodeId().value());
         if (!resource.isCluster() && !resource.name().equals(self)) {

@@ -164,16 +164,21 @@ public final class TopicConfigs {
         return all;
     }
 
-    /** @param isForLink whether to add the settings that Kafka lacks, and the group ids */
-    static List<ConfigValue> describe(TopicView topic, int nodeBatchBytes, boolean isForLink) {
+    /**
+     * @param isForLink whether to add the settings that Kafka lacks
+     * @param hasLinks whether this cluster has that feature. Only then does a link get the group ids, and so learn that
+     */
+    static List<ConfigValue> describe(TopicView topic, int nodeBatchBytes, boolean isForLink, boolean hasLinks) {
         TopicSettings settings = topic.settings();
         List<ConfigValue> all =
                 new ArrayList<>(describe(settings, settings.listedReplicas(topic.replicationFactor()), nodeBatchBytes));
         if (!isForLink) {
             return all;
         }
-        Layer ids = new Layer(GroupIds.textOf(topic), Source.TOPIC);
-        all.add(new ConfigValue(GroupIds.SETTING, List.of(ids), SettingType.Kind.STRING, true, ""));
+        if (hasLinks) {
+            Layer ids = new Layer(GroupIds.textOf(topic), Source.TOPIC);
+            all.add(new ConfigValue(GroupIds.SETTING, List.of(ids), SettingType.Kind.STRING, true, ""));
+        }
         for (TopicSetting<?> row : OWN) {
             Layer value = new Layer(String.valueOf(settings.get(row)), Source.TOPIC);
             all.add(new ConfigValue(row.name(), List.of(value), row.type().kind(), false, row.description()));

@@ -11,7 +11,7 @@ import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.cluster.coordinator.Gather;
-import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.RestoredRegistry;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.archive.Archive;
@@ -390,7 +390,7 @@ final class Receipts {
         flushes.clear();
         receiptedRound = 0;
         rounds = new Rounds(context.registry(), context, term);
-        commit(MetadataStateMachine.withoutFolder(state()).toBuilder(), this::succeed);
+        commit(RestoredRegistry.withoutFolder(state()).toBuilder(), this::succeed);
     }
 
     private void write(Rounds.Finished finished) {

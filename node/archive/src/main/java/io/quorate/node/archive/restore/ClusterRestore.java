@@ -13,6 +13,7 @@ import io.quorate.node.api.Breaks;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.NodeRecord;
 import io.quorate.node.cluster.metadata.Placement;
+import io.quorate.node.cluster.metadata.RestoredRegistry;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.recovery.RestoredDirectory;
@@ -378,15 +379,13 @@ public final class ClusterRestore {
         return new Snapshot(
                 new EntryId(point.folder().generation(), cut.lastIndex()),
                 0,
-                point.registry()
-                        .restoredAs(
+                new RestoredRegistry(point.registry(), newest, users.registry())
+                        .encode(
                                 topics.stream().map(RestoredTopic::state).toList(),
                                 losses.stream()
                                         .filter(loss -> loss.toOffset() != Loss.END)
                                         .map(loss -> loss.group().topic())
                                         .collect(Collectors.toCollection(TreeSet::new)),
-                                newest,
-                                users.registry(),
                                 StoredArchive.Source.newBuilder()
                                         .setFolder(order.getFolder())
                                         .setAtMs(order.getAtMs())

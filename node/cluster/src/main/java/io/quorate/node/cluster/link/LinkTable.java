@@ -11,6 +11,9 @@ import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.feature.Feature;
+import io.quorate.node.feature.Features;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -48,10 +52,18 @@ public final class LinkTable {
     private final Map<String, StoredLinkedTopic> topics = new TreeMap<>();
     private final Set<String> damaged = new TreeSet<>();
     private final Function<String, List<Long>> groupIds;
+    private final LongFunction<Optional<GroupName>> partitions;
+    private final Features features;
 
-    /** @param groupIds gives those of a topic's partitions; none if there is no such topic */
-    public LinkTable(Function<String, List<Long>> groupIds) {
+    /**
+     * @param groupIds gives those of a topic's partitions; none if there is no such topic
+     * @param partitions gives the partition with a group id
+     */
+    public LinkTable(
+            Function<String, List<Long>> groupIds, LongFunction<Optional<GroupName>> partitions, Features features) {
         this.groupIds = groupIds;
+        this.partitions = partitions;
+        this.features = features;
     }
 
     public List<StoredLink> all() {
@@ -177,7 +189,7 @@ public final class LinkTable {
             case RESUME -> resume(command.getResume());
             case MISSING -> noteMissing(command.getMissing());
             case DAMAGED -> {
-                onLoss(command.getDamaged().getTopicsList());
+                onLoss(command.getDamaged().getGroupIdsList());
                 yield Optional.empty();
             }
             case CHANGE_NOT_SET ->
@@ -498,9 +510,21 @@ public final class LinkTable {
         return isCopied(topic) ? topic.toBuilder().clearCopiedUntilMs().build() : topic;
     }
 
-    /** Notes topics in which empty records may have replaced others. Another cluster may still have those. */
-    public void onLoss(Collection<String> names) {
-        names.stream().filter(name -> !groupIds.apply(name).isEmpty()).forEach(damaged::add);
+    /** Lists the topics of partitions in which empty records may have replaced others. Another cluster may still have those. */
+    public void onLoss(Collection<Long> lost) {
+        unlistedLosses(lost)
+                .forEach(id -> damaged.add(partitions.apply(id).orElseThrow().topic()));
+    }
+
+    /** Returns the group ids for which {@link #onLoss} would list a topic. None before links exist, since older releases store no list. */
+    public List<Long> unlistedLosses(Collection<Long> lost) {
+        return lost.stream()
+                .filter(id -> features.isOn(Feature.LINKS)
+                        && partitions
+                                .apply(id)
+                                .filter(name -> !isDamaged(name.topic()))
+                                .isPresent())
+                .toList();
     }
 
     /** Such a topic does not pass for equal to another cluster's, as a copy or in a reversal. */

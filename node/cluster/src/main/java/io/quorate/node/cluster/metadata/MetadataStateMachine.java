@@ -31,7 +31,6 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.GroupSnapshot;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
-import io.quorate.raft.log.Payload;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -39,13 +38,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.IntFunction;
-import java.util.function.Predicate;
 
 /**
  * The registry of nodes, topics, placements and users. Its state depends only on the metadata group's log.
@@ -84,7 +80,7 @@ public final class MetadataStateMachine implements StateMachine {
     private StoredArchive archive = StoredArchive.getDefaultInstance();
     private final Restores restores = new Restores();
     private final QueueCatalog queues = new QueueCatalog(this::groupIdsOf, this::nameOf, () -> access.namespaces());
-    private final LinkTable links = new LinkTable(this::groupIdsOf);
+    private final LinkTable links = new LinkTable(this::groupIdsOf, this::nameOf, featureLevel);
     private long appliedTerm;
     private long nextGroupId = 1;
     private int partitions;
@@ -106,6 +102,10 @@ public final class MetadataStateMachine implements StateMachine {
     /** A cluster at level 0 counts as new: it gets its first level a moment after it is ready. */
     boolean isOlderThanCompaction() {
         return featureLevel.value() > 0 && !featureLevel.beganWithCompaction();
+    }
+
+    boolean beganWithCompaction() {
+        return featureLevel.beganWithCompaction();
     }
 
     /** Returns the users and their rights. A snapshot replaces the object. */
@@ -283,7 +283,7 @@ public final class MetadataStateMachine implements StateMachine {
     @Override
     public void apply(LogEntry entry) {
         if (Breaks.lieBetween(appliedTerm, entry.term())) {
-            setArchive(withoutFolder(archive));
+            setArchive(RestoredRegistry.withoutFolder(archive));
             links.onBreak();
         }
         appliedTerm = entry.term();
@@ -329,51 +329,6 @@ public final class MetadataStateMachine implements StateMachine {
                 allLinks,
                 linkedTopics,
                 damagedTopics);
-    }
-
-    /**
-     * The state with which a restored cluster begins. It names no node, so nothing in it leads to the source's machines.
-     *
-     * @param restored the topics, with their new places
-     * @param damaged the names of those in which empty records replace lost ones
-     * @param newest the latest registry of the source, whose feature level counts
-     * @param users has the users and their rights, so that revoked ones stay out
-     */
-    public Payload restoredAs(
-            List<TopicState> restored,
-            Set<String> damaged,
-            MetadataStateMachine newest,
-            MetadataStateMachine users,
-            StoredArchive.Source source) {
-        Set<String> names =
-                new TreeSet<>(restored.stream().map(TopicState::name).toList());
-        return RegistryCodec.encode(
-                nextGroupId,
-                Math.max(newest.featureLevel(), users.featureLevel()),
-                featureLevel.beganWithCompaction(),
-                List.of(),
-                restored,
-                users.access.image(),
-                Map.of(),
-                settings,
-                Maintenance.NONE,
-                withoutFolder(archive.toBuilder().setUntilMs(source.getAtMs()).build()).toBuilder()
-                        .setSource(source)
-                        .build(),
-                restores.allIn(0),
-                queues.all().stream()
-                        .map(queue -> queue.keeping(names::contains))
-                        .toList(),
-                links.all().stream()
-                        .map(link -> StandbyRule.restored(link, users.links))
-                        .toList(),
-                links.topicsNamed(names::contains).stream()
-                        .map(LinkTable::afterBreak)
-                        .toList(),
-                names.stream()
-                        .filter(name ->
-                                links.isDamaged(name) || (damaged.contains(name) && featureLevel.isOn(Feature.LINKS)))
-                        .toList());
     }
 
     @Override
@@ -445,22 +400,6 @@ public final class MetadataStateMachine implements StateMachine {
     private void setArchive(StoredArchive next) {
         archive = next;
         restores.replaceAll(restores.allIn(next.getFolder()));
-    }
-
-    /** Gives up the folder. After a break, the entries in it are of another history. */
-    public static StoredArchive withoutFolder(StoredArchive archive) {
-        if (archive.getFolder() == 0) {
-            return archive;
-        }
-        int count = archive.getFormersCount();
-        return StoredArchive.newBuilder()
-                .addAllFormers(
-                        archive.getFormersList().subList(Math.max(0, count + 1 - MetadataLimits.FORMER_FOLDERS), count))
-                .addFormers(StoredArchive.Former.newBuilder()
-                        .setFolder(archive.getFolder())
-                        .setClusterId(archive.getClusterId())
-                        .setUntilMs(archive.getUntilMs()))
-                .build();
     }
 
     private Outcome once(Change.Once once, EntryId entry) {
@@ -544,8 +483,11 @@ public final class MetadataStateMachine implements StateMachine {
                 && !changed.node().equals(before);
         if (lost) {
             // After a lost journal, the node goes on with the logs of which no other node has a replica.
-            links.onLoss(damagedTopics(partition ->
-                    partition.holders().stream().map(MemberId::node).allMatch(admit.node()::equals)));
+            links.onLoss(allPartitions().stream()
+                    .filter(partition ->
+                            partition.holders().stream().map(MemberId::node).allMatch(admit.node()::equals))
+                    .map(TopicState.PartitionState::groupId)
+                    .toList());
             // The node's replicas are lost. It gets a new tenure in all its partitions at once.
             for (TopicState topic : List.copyOf(topics.values())) {
                 put(new TopicState(
@@ -561,23 +503,13 @@ public final class MetadataStateMachine implements StateMachine {
         return outcome;
     }
 
-    /** The topics with such a partition. None before links exist, because older releases cannot store them. */
-    public List<String> damagedTopics(Predicate<TopicState.PartitionState> isDamaged) {
-        return topics.values().stream()
-                .filter(topic -> featureLevel.isOn(Feature.LINKS)
-                        && topic.partitions().stream().anyMatch(isDamaged))
-                .map(TopicState::name)
-                .toList();
-    }
-
     private Outcome recover(Change.Recover recover) {
         nextGroupId = Math.max(nextGroupId, recover.nextGroupId());
         links.onBreak();
-        Set<Long> damaged = new TreeSet<>();
-        recover.partitions().stream()
+        links.onLoss(recover.partitions().stream()
                 .filter(Change.Recover.Restart::isDamaged)
-                .forEach(restart -> damaged.add(restart.groupId()));
-        links.onLoss(damagedTopics(partition -> damaged.contains(partition.groupId())));
+                .map(Change.Recover.Restart::groupId)
+                .toList());
         recover.members().forEach(nodes::recover);
         Map<Long, NodeId> sources = new TreeMap<>();
         recover.partitions().forEach(restart -> sources.put(restart.groupId(), restart.source()));

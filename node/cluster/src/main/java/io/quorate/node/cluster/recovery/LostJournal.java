@@ -211,10 +211,10 @@ public final class LostJournal {
 
         /** Peers do that at the readmission. The new term keeps a repeated attempt from adding older entries behind this one. */
         private void noteDamagedTopics(LogStore store, long index) {
-            List<String> damaged = registry.damagedTopics(partition -> withMarkers.contains(partition.groupId()));
+            List<Long> damaged = registry.links().unlistedLosses(withMarkers);
             if (!damaged.isEmpty()) {
                 LinkChange change = new LinkChange(ChangeLinksCommand.newBuilder()
-                        .setDamaged(ChangeLinksCommand.Damaged.newBuilder().addAllTopics(damaged))
+                        .setDamaged(ChangeLinksCommand.Damaged.newBuilder().addAllGroupIds(damaged))
                         .build());
                 EntryId id = new EntryId(store.hardState().term() + 1, index);
                 Payload command = MetadataCodec.encode(new MetadataCodec.Command(0, new Change.Links(change)));

@@ -258,8 +258,8 @@ class NamespaceLimitsTest {
 
         for (Payload state : List.of(
                 registry.freeze().encode(),
-                registry.restoredAs(
-                        List.of(), Set.of(), registry, registry, StoredArchive.Source.getDefaultInstance()))) {
+                new RestoredRegistry(registry, registry, registry)
+                        .encode(List.of(), Set.of(), StoredArchive.Source.getDefaultInstance()))) {
             MetadataStateMachine reader = new MetadataStateMachine((id, outcome) -> {});
             reader.restore(new GroupSnapshot(new EntryId(1, 9), 0, state, Payload.EMPTY));
             assertEquals(List.of(row), List.copyOf(reader.access().namespaces().all()));

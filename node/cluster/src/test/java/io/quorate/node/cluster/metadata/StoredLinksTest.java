@@ -122,8 +122,8 @@ class StoredLinksTest {
                             .setAdvance(ChangeLinksCommand.Topics.newBuilder().setPromotedLink("l"))
                             .build());
         }
-        Payload state = withStandby()
-                .restoredAs(List.of(), Set.of(), newest, newest, StoredArchive.Source.getDefaultInstance());
+        Payload state = new RestoredRegistry(withStandby(), newest, newest)
+                .encode(List.of(), Set.of(), StoredArchive.Source.getDefaultInstance());
 
         MetadataStateMachine restored = new MetadataStateMachine((id, outcome) -> {});
         restored.restore(new GroupSnapshot(new EntryId(1, 9), 0, state, Payload.EMPTY));

@@ -99,13 +99,21 @@ public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, P
         }));
     }
 
-    /** By number; empty if the topic was deleted. */
+    /** By number; empty if the topic was deleted. The partitions of a damaged topic count as halted. */
     List<Copy> of(StoredLinkedTopic topic) {
+        return of(topic, isDamaged(topic));
+    }
+
+    /** Like {@link #of}, for an operator who accepts the damage. The leaders go on copying a damaged topic. */
+    List<Copy> despiteDamage(StoredLinkedTopic topic) {
+        return of(topic, false);
+    }
+
+    private List<Copy> of(StoredLinkedTopic topic, boolean isDamaged) {
         List<TopicState.PartitionState> partitions = registry.topic(topic.getTopic())
                 .map(TopicState::partitions)
                 .filter(all -> all.get(0).groupId() == topic.getGroupId())
                 .orElse(List.of());
-        boolean isDamaged = isDamaged(topic);
         return IntStream.range(0, partitions.size())
                 .mapToObj(number -> {
                     long groupId = partitions.get(number).groupId();

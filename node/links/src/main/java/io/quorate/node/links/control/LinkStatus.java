@@ -312,6 +312,7 @@ final class LinkStatus {
         return described
                 .setPromotedMs(LinkTable.isCopied(topic) ? 0 : topic.getCompleteMs())
                 .setForced(topic.getForced())
+                .setPredatesSourceLinks(topic.getPredatesSourceLinks())
                 .setMayDiffer(topic.getMayDiffer() || node.registry().links().isDamaged(topic.getTopic()))
                 .build();
     }

@@ -195,7 +195,7 @@ final class Promotion {
 
     /** Notes the topic's obstacles, and returns its record for the case that there are none. */
     private StoredLinkedTopic promoted(StoredLinkedTopic topic, SourceState first, SourceState second, Copies copies) {
-        List<Copies.Copy> own = copies.of(topic);
+        List<Copies.Copy> own = request.getAcceptDifferences() ? copies.despiteDamage(topic) : copies.of(topic);
         boolean isGone = second.topic(topic).isEmpty();
         if (second.topic(topic)
                 .filter(found -> found.partitions().size() > own.size())

@@ -180,6 +180,10 @@ public final class Reversal {
         } else if (topic.getState() == State.STATE_HALTED && !request.getAcceptDifferences()) {
             obstacles.add(
                     subject + "has halted; `quorate link describe` tells why, and --accept-differences accepts that");
+        } else if (topic.getPredatesSourceLinks() && !request.getAcceptDifferences()) {
+            obstacles.add(
+                    subject + "was copied before the source had feature level 4, so a loss there may not be noted;"
+                            + " compare both sides with `quorate link verify`, and then give --accept-differences");
         }
     }
 

@@ -210,6 +210,7 @@ record TopicSync(NodeContext node, Source source) {
                     .setSourceTopicId(topic.id())
                     .setStage(Stage.STAGE_COPYING)
                     .addAllPartners(partners)
+                    .setPredatesSourceLinks(partners.isEmpty())
                     .setCompleteMs(node.time().millis())
                     .build();
             changes.byLink(new TopicOfLink(first))

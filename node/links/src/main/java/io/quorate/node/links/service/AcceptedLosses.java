@@ -3,58 +3,96 @@ package io.quorate.node.links.service;
 
 import io.quorate.internal.v1.ChangeLinksCommand;
 import io.quorate.internal.v1.ChangeLinksCommand.Damaged;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.Result;
 import io.quorate.node.cluster.ask.ProtobufKind;
 import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.replication.group.GroupName;
-import java.util.LinkedHashSet;
+import io.quorate.node.replication.group.MemberId;
+import io.quorate.node.replication.hosting.LossNotes;
+import io.quorate.raft.log.NodeId;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Consumer;
 
 /**
- * Tells the registry of the topics in which an operator gives up records at this node. A standby may still have those records, so a
- * reversal must not take the topic for equal. The loss does not wait for that, because the registry may be down too. Event loop only.
+ * Tells the registry of the partitions in which an operator gives up records. A standby may still have those records, so a reversal
+ * must not take the topic for equal.
+ *
+ * <p>The loss cannot wait for the registry, which may be down too. So the partition's nodes first store a note, and each tells the
+ * registry as soon as it can. Event loop only.
  */
 final class AcceptedLosses {
-    private static final ProtobufKind<Damaged, Damaged> KIND =
+    private static final ProtobufKind<Damaged, Damaged> TELL =
             new ProtobufKind<>(63, Damaged.parser(), Damaged.parser());
+    private static final ProtobufKind<Damaged, Damaged> NOTE =
+            new ProtobufKind<>(64, Damaged.parser(), Damaged.parser());
 
     private final NodeContext node;
-
-    /** The group ids of the partitions whose topics the registry does not list yet. */
-    private final Set<Long> untold = new LinkedHashSet<>();
+    private final LossNotes notes;
 
     AcceptedLosses(NodeContext node) {
         this.node = node;
-        node.factory().beforeEachLoss(partition -> {
-            untold.add(partition.groupId());
-            tell();
-        });
-        KIND.register(node.questions(), (damaged, answer) -> {
-            LinkChange change = new LinkChange(
-                    ChangeLinksCommand.newBuilder().setDamaged(damaged).build());
-            node.metadata()
-                    .changeLinks(change, result -> answer.accept(result.map(any -> Damaged.getDefaultInstance())));
-        });
+        this.notes = node.factory().lossNotes();
+        node.factory().beforeEachLoss(this::note);
+        NOTE.register(node.questions(), this::store);
+        TELL.register(node.questions(), this::list);
+    }
+
+    private void note(GroupName partition, Consumer<Result<?>> then) {
+        Damaged damaged = Damaged.newBuilder().addGroupIds(partition.groupId()).build();
+        List<NodeId> peers = node.registry().partition(partition.groupId()).stream()
+                .flatMap(state -> state.holders().stream())
+                .map(MemberId::node)
+                .filter(holder -> !holder.equals(node.self()) && node.peers().isUp(holder))
+                .toList();
+        int[] open = {peers.size() + 1};
+        Runnable onAnswer = () -> {
+            if (--open[0] == 0) {
+                store(damaged, then::accept);
+            }
+        };
+        // The peers' notes count only if this node is lost too, so a peer that fails does not hold up the loss.
+        peers.forEach(peer -> node.questions().askWhileConnected(peer, NOTE.question(damaged), any -> onAnswer.run()));
+        onAnswer.run();
+    }
+
+    private void store(Damaged damaged, Consumer<Result<Damaged>> answer) {
+        node.loop()
+                .offload(
+                        node.readers(),
+                        () -> {
+                            damaged.getGroupIdsList().forEach(notes::add);
+                            return Damaged.getDefaultInstance();
+                        },
+                        stored -> {
+                            tell();
+                            answer.accept(new Result.Ok<>(stored));
+                        },
+                        fault -> answer.accept(new Result.Refused<>(Refusal.of(
+                                Reason.CHANGE_REFUSED,
+                                "nothing was given up, because " + fault.getMessage()
+                                        + "; make room or mend the disk, and try again"))));
     }
 
     /** Call it at intervals. It asks until the registry here lists the topics. */
     void tell() {
-        if (untold.isEmpty()) {
+        List<Long> untold = node.registry().links().unlistedLosses(notes.groupIds());
+        if (!untold.isEmpty()) {
+            Damaged damaged = Damaged.newBuilder().addAllGroupIds(untold).build();
+            node.questions().askLeader(GroupName.METADATA, TELL.question(damaged), any -> {});
+        }
+    }
+
+    /** A node whose registry lags asks again and again. */
+    private void list(Damaged damaged, Consumer<Result<Damaged>> answer) {
+        if (node.registry().links().unlistedLosses(damaged.getGroupIdsList()).isEmpty()) {
+            answer.accept(new Result.Ok<>(Damaged.getDefaultInstance()));
             return;
         }
-        List<String> topics = node.registry().damagedTopics(partition -> untold.contains(partition.groupId())).stream()
-                .filter(topic -> !node.registry().links().isDamaged(topic))
-                .toList();
-        if (topics.isEmpty()) {
-            untold.clear();
-        } else {
-            node.questions()
-                    .askLeader(
-                            GroupName.METADATA,
-                            KIND.question(
-                                    Damaged.newBuilder().addAllTopics(topics).build()),
-                            any -> {});
-        }
+        LinkChange change = new LinkChange(
+                ChangeLinksCommand.newBuilder().setDamaged(damaged).build());
+        node.metadata().changeLinks(change, result -> answer.accept(result.map(any -> Damaged.getDefaultInstance())));
     }
 }

@@ -59,6 +59,7 @@ public final class GroupDirectories {
     private final boolean hasCache;
     private final Tenures tenures;
     private final ContradictedLogs contradicted;
+    private final LossNotes lossNotes;
     private final OpenLogs openLogs;
     /** How many replicas the node holds or is opening. */
     private volatile int replicas;
@@ -88,6 +89,7 @@ public final class GroupDirectories {
         this.background = background;
         this.tenures = new Tenures(self, this, new TenureFile(disk, dataDirectory.root()));
         this.contradicted = new ContradictedLogs(disk, dataDirectory.root());
+        this.lossNotes = new LossNotes(disk, dataDirectory.root());
         WriteBuffer writeBuffer = WriteBuffer.of(disk, dataDirectory.root(), config, WriteBuffer.DEFAULT_BYTES)
                 .withCache(cacheBytes);
         this.hasCache = writeBuffer.blockBytes() > 1;
@@ -122,6 +124,10 @@ public final class GroupDirectories {
     /** The journal of all these logs. */
     public Journal journal() {
         return journal;
+    }
+
+    LossNotes lossNotes() {
+        return lossNotes;
     }
 
     /** The logs that are copied anew. */

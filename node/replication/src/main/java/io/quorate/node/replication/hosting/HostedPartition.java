@@ -38,7 +38,6 @@ final class HostedPartition implements HostedReplica {
     private final RoomMaker room;
     private final PartitionQueues queues;
     private final Predicate<PartitionReplica> isLinked;
-    private final Runnable beforeLoss;
 
     /** Null until the topic is compacted or tiered, or any replica turns out to have a base. */
     private @Nullable BaseKeeper keeper;
@@ -55,14 +54,12 @@ final class HostedPartition implements HostedReplica {
             NodeQueues shared,
             ByteLimits limits,
             Predicate<PartitionReplica> isLinked,
-            Runnable beforeLoss,
             HeldBase base,
             TopicSettings settings,
             boolean mayRecycle) {
         this.partition = partition;
         this.compactor = compactor;
         this.isLinked = isLinked;
-        this.beforeLoss = beforeLoss;
         this.mayRecycle = mayRecycle;
         this.room = new RoomMaker(partition, compactor, limits, this::hasten);
         partition.afterEachApply(room::onApplied);
@@ -159,16 +156,20 @@ final class HostedPartition implements HostedReplica {
     public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
         if (isLinked.test(partition)) {
             answer.accept(new Result.Refused<>(LinkRefusals.lossNotAccepted(partition.name())));
-        } else if (replica().isRunning()
-                && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()))) {
-            beforeLoss.run();
+        } else if (hasDamagedBase()) {
             keeper().acceptLoss(gone, answer);
         } else {
-            if (!replica().isRunning()) {
-                beforeLoss.run();
-            }
             replica().health().acceptLoss(gone, answer);
         }
+    }
+
+    @Override
+    public boolean mayGiveUpRecords() {
+        return !isLinked.test(partition) && (!replica().isRunning() || hasDamagedBase());
+    }
+
+    private boolean hasDamagedBase() {
+        return replica().isRunning() && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()));
     }
 
     @Override

@@ -53,6 +53,11 @@ public interface HostedReplica extends ArchivedReplica {
         replica().health().acceptLoss(gone, answer);
     }
 
+    /** Whether {@link #acceptLoss} could now replace records by empty ones. */
+    default boolean mayGiveUpRecords() {
+        return false;
+    }
+
     /** Empty unless the replica stores records, and has a transaction open. */
     default Optional<ClusterView.TransactionView> oldestTransaction() {
         return Optional.empty();

@@ -109,7 +109,15 @@ public record LocalPartitions(LocalReplicas replicas, LatestValues values) imple
 
     @Override
     public void acceptLoss(GroupName name, Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        replicas.find(name).orRefuse(answer, hosted -> hosted.acceptLoss(gone, answer));
+        replicas.find(name).orRefuse(answer, hosted -> {
+            if (hosted.mayGiveUpRecords()) {
+                // The replica may have been replaced meanwhile.
+                replicas.factory().prepareLoss(name, prepared -> prepared.flatMap(any -> replicas.find(name))
+                        .orRefuse(answer, current -> current.acceptLoss(gone, answer)));
+            } else {
+                hosted.acceptLoss(gone, answer);
+            }
+        });
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.InternalTopic;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.archive.ArchivedReplica;
@@ -23,6 +24,7 @@ import io.quorate.raft.RaftCore;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -40,6 +42,7 @@ public final class ReplicaFactory {
     private final Prng prng;
     private final Compactor compactor;
     private final NodeQueues queues;
+    private final LossNotes lossNotes;
     /** By topic, for those whose logs hold commands. */
     private final Map<String, HostedReplica.Starter> starters = new LinkedHashMap<>();
 
@@ -48,13 +51,15 @@ public final class ReplicaFactory {
 
     private ByteLimits limits = ByteLimits.NONE;
     private Predicate<PartitionReplica> isLinked = PartitionReplica::followsLink;
-    private Consumer<GroupName> beforeLoss = partition -> {};
+    private BiConsumer<GroupName, Consumer<Result<?>>> beforeLoss =
+            (partition, then) -> then.accept(new Result.Ok<>(true));
 
     ReplicaFactory(ReplicaContext context, GroupDirectories directories, ReplicaReports replicas, Prng prng) {
         this.context = context;
         this.segmentBytes = directories.segmentBytes();
         this.replicas = replicas;
         this.prng = prng;
+        this.lossNotes = directories.lossNotes();
         this.queues = new NodeQueues(context.loop().clock());
         this.compactor = new Compactor(directories.bases(), segmentBytes, replicas::count, prng);
     }
@@ -93,9 +98,17 @@ public final class ReplicaFactory {
         isLinked = partition -> registry.test(partition.name());
     }
 
-    /** The listener learns of each attempt to give up the records of a damaged partition, since its outcome may stay unknown. */
-    public void beforeEachLoss(Consumer<GroupName> listener) {
-        beforeLoss = listener;
+    /** Each attempt to give up the records of a damaged partition waits for this step, which may refuse it. */
+    public void beforeEachLoss(BiConsumer<GroupName, Consumer<Result<?>>> step) {
+        beforeLoss = step;
+    }
+
+    public LossNotes lossNotes() {
+        return lossNotes;
+    }
+
+    void prepareLoss(GroupName partition, Consumer<Result<?>> then) {
+        beforeLoss.accept(partition, then);
     }
 
     public void limitBytes(ByteLimits limits) {
@@ -139,14 +152,6 @@ public final class ReplicaFactory {
         PartitionReplica partition =
                 new PartitionReplica(context, name, opened.log(), cores, logs, coordinators, limits, settings);
         return new HostedPartition(
-                partition,
-                compactor,
-                queues,
-                limits,
-                each -> isLinked.test(each),
-                () -> beforeLoss.accept(name),
-                opened.base(),
-                settings,
-                recycling);
+                partition, compactor, queues, limits, each -> isLinked.test(each), opened.base(), settings, recycling);
     }
 }

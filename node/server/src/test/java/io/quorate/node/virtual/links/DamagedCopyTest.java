@@ -14,6 +14,7 @@ import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.restore.ClusterRestore;
@@ -24,18 +25,22 @@ import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.links.source.ModelSource;
 import io.quorate.node.replication.archive.ArchivedLog;
+import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.StoredFrame;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.log.EntryType;
 import io.quorate.v1.LinkedTopic.State;
+import io.quorate.v1.LinkedTopic;
+import io.quorate.v1.PromoteLinkResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -202,28 +207,132 @@ class DamagedCopyTest {
     }
 
     @Test
-    @DisplayName("is noted in the registry after accept-loss, even if the registry was away then")
-    void acceptLoss() {
-        cluster = VirtualCluster.started(3);
-        cluster.create(ORDERS.topic(), 1, 1, 0).value();
-        List.of("a", "b", "c").forEach(text -> cluster.append(ORDERS, VirtualCluster.plain(text)));
-        VirtualNode node = cluster.leader(ORDERS);
-        Supplier<Boolean> isDamaged = () -> node.sources().registry().links().isDamaged(ORDERS.topic());
+    @DisplayName("is promoted only with the source's backlog, also if differences are accepted")
+    void backlog() {
+        loseJournal(1).start();
+        cluster.awaitReady();
+        linked.awaitTrouble(TROUBLE);
+        List<Runnable> held = new ArrayList<>();
+        linked.source.deliverFetch = held::add;
+        cluster.run(1_000);
+        linked.source.log(ORDERS.topic(), 0).append("late");
+
+        PromoteLinkResponse early = linked.tryPromotion(
+                        request -> request.addTopics(ORDERS.topic()).setAcceptDifferences(true))
+                .value();
+        linked.source.deliverFetch = Runnable::run;
+        held.forEach(Runnable::run);
+        linked.promote(request -> request.setAcceptDifferences(true));
+
+        assertTrue(early.getObstaclesList().toString().contains("has not reached the end"), early::toString);
+        assertEquals("late", linked.records(ORDERS.topic(), 0).get(4L));
+        assertTrue(linked.describe().getTopicsList().stream()
+                .anyMatch(topic -> topic.getName().equals(ORDERS.topic()) && topic.getMayDiffer()));
+    }
+
+    @Test
+    @DisplayName("may have had a loss unnoted if its source told no group ids, as Kafka and older releases do")
+    void olderSource() {
+        follow(new VirtualCluster(1));
+
+        assertTrue(linked.describe().getTopicsList().stream().allMatch(LinkedTopic::getPredatesSourceLinks));
+    }
+
+    @Test
+    @DisplayName("is not noted after accept-loss for an intact partition")
+    void acceptNothing() {
+        VirtualNode node = startWithRecords(3, 1);
+
         assertTrue(accept(node).isRefused());
         cluster.run(3_000);
-        assertFalse(isDamaged.get(), "an intact partition");
-        StoredFrame.killAndList(node, EntryType.RECORDS).get(1).rot(false);
+
+        assertFalse(isNoted());
+    }
+
+    @Test
+    @DisplayName("is noted after accept-loss, even if the registry was away then, and the node has crashed since")
+    void acceptLoss() {
+        VirtualNode node = startWithRecords(3, 1);
+        rotSecondRecord(List.of(node));
+        cluster.all().stream().filter(other -> other != node).forEach(VirtualNode::kill);
+
+        accept(node).value();
+        node.crash();
+        cluster.all().forEach(VirtualNode::start);
+
+        cluster.poll("the note", this::isNoted);
+    }
+
+    @Test
+    @DisplayName("is noted by another replica's node if the one that took accept-loss does not return")
+    void acceptLossAndLeave() {
+        VirtualNode node = startWithRecords(3, 2);
+        rotSecondRecord(cluster.all().stream()
+                .filter(each -> VirtualCluster.localTail(each, ORDERS) instanceof Result.Ok)
+                .toList());
+        cluster.network()
+                .drop((from, message) ->
+                        message instanceof PeerMessage.ForGroup raft && raft.groupId() == GroupName.METADATA.groupId());
+        cluster.run(3_000);
+
+        accept(node).value();
+        node.kill();
+        cluster.network().drop((from, message) -> false);
+
+        cluster.poll("the note", this::isNoted);
+    }
+
+    @Test
+    @DisplayName("is not confused with a later topic of its name, when the node replays its registry")
+    void laterTopic() {
+        VirtualNode node = startWithRecords(3, 1);
+        rotSecondRecord(List.of(node));
+        accept(node).value();
+        cluster.poll("the note", this::isNoted);
+        node.kill();
+
+        cluster.delete(ORDERS.topic()).value();
+        cluster.create(ORDERS.topic(), 1, 1, 0).value();
         node.start();
         cluster.awaitReady();
         cluster.run(3_000);
-        List<VirtualNode> others =
-                cluster.all().stream().filter(other -> other != node).toList();
-        others.forEach(VirtualNode::kill);
 
-        accept(node).value();
-        others.forEach(VirtualNode::start);
+        assertFalse(isNoted());
+    }
 
-        cluster.poll("the note", isDamaged::get);
+    @Test
+    @DisplayName("keeps its damage if the note of accept-loss cannot be stored")
+    void noteFails() {
+        VirtualNode node = startWithRecords(1, 1);
+        rotSecondRecord(List.of(node));
+        node.disk().inject(SimulatedDisk.Operation.CREATE, path -> path.startsWith(DATA.resolve("losses")));
+
+        String refusal = accept(node).refusal().message();
+        node.disk().heal();
+
+        assertTrue(refusal.startsWith("nothing was given up"), refusal);
+        assertEquals(new LostRecords(1, 2), accept(node).value());
+    }
+
+    /** Returns the leader. */
+    private VirtualNode startWithRecords(int nodes, int replicas) {
+        cluster = VirtualCluster.started(nodes);
+        cluster.create(ORDERS.topic(), 1, replicas, 0).value();
+        List.of("a", "b", "c").forEach(text -> cluster.append(ORDERS, VirtualCluster.plain(text)));
+        cluster.run(1_000);
+        return cluster.leader(ORDERS);
+    }
+
+    private void rotSecondRecord(List<VirtualNode> nodes) {
+        nodes.forEach(
+                node -> StoredFrame.killAndList(node, EntryType.RECORDS).get(1).rot(false));
+        nodes.forEach(VirtualNode::start);
+        cluster.awaitReady();
+        cluster.run(3_000);
+    }
+
+    private boolean isNoted() {
+        return cluster.metadataLeader().sources().registry().links().isDamaged(ORDERS.topic());
     }
 
     private VirtualCluster.Answer<LostRecords> accept(VirtualNode node) {
