@@ -13,6 +13,7 @@ import io.quorate.node.api.Topology;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.links.source.GroupIds;
+import io.quorate.node.links.source.SourceCalls;
 import io.quorate.node.text.Suggestion;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,8 +166,8 @@ public final class TopicConfigs {
     }
 
     /**
-     * @param isForLink whether to add the settings that Kafka lacks
-     * @param hasLinks whether this cluster has that feature. Only then does a link get the group ids, and so learn that
+     * @param isForLink whether to add the settings that Kafka lacks, the group ids, and {@code hasLinks}
+     * @param hasLinks whether that feature is on in this cluster
      */
     static List<ConfigValue> describe(TopicView topic, int nodeBatchBytes, boolean isForLink, boolean hasLinks) {
         TopicSettings settings = topic.settings();
@@ -175,10 +176,10 @@ public final class TopicConfigs {
         if (!isForLink) {
             return all;
         }
-        if (hasLinks) {
-            Layer ids = new Layer(GroupIds.textOf(topic), Source.TOPIC);
-            all.add(new ConfigValue(GroupIds.SETTING, List.of(ids), SettingType.Kind.STRING, true, ""));
-        }
+        Layer ids = new Layer(GroupIds.textOf(topic), Source.TOPIC);
+        all.add(new ConfigValue(GroupIds.SETTING, List.of(ids), SettingType.Kind.STRING, true, ""));
+        Layer feature = new Layer(String.valueOf(hasLinks), Source.TOPIC);
+        all.add(new ConfigValue(SourceCalls.HAS_LINKS, List.of(feature), SettingType.Kind.STRING, true, ""));
         for (TopicSetting<?> row : OWN) {
             Layer value = new Layer(String.valueOf(settings.get(row)), Source.TOPIC);
             all.add(new ConfigValue(row.name(), List.of(value), row.type().kind(), false, row.description()));

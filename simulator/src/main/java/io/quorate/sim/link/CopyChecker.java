@@ -38,8 +38,14 @@ final class CopyChecker {
     /** Rises with each recovery or restore, which ends the promises of earlier answers. */
     private int breaks;
 
-    /** The names of the partitions in which a recovery has replaced damaged records by empty ones. */
+    /** The names of the partitions in which empty records may replace damaged ones. */
     private final Set<String> damaged = new TreeSet<>();
+
+    /** The group ids of the application's topics that the operator has deleted. */
+    private final Set<Long> deletedIds = new TreeSet<>();
+
+    /** When such a deletion was last seen to be under way. */
+    private long deletionMillis;
 
     CopyChecker(Region region, KafkaSide kafka) {
         this.region = region;
@@ -60,6 +66,21 @@ final class CopyChecker {
         breaks++;
         seen.clear();
         applicationUntilMillis = 0;
+    }
+
+    /** The operator deletes a topic of the application. That takes the group's offset or its outputs, until the new copy has them. */
+    void onApplicationDeleted(long groupId) {
+        deletedIds.add(groupId);
+        applicationUntilMillis = 0;
+        deletionMillis = region.cluster.wallMillis();
+    }
+
+    private boolean isDeletionPending() {
+        return region.cluster
+                .registry()
+                .filter(registry ->
+                        deletedIds.stream().anyMatch(id -> registry.nameOf(id).isPresent()))
+                .isPresent();
     }
 
     void check(LinkDescription link) {
@@ -87,7 +108,8 @@ final class CopyChecker {
         }
         region.metIf(summary.contains("before they were copied"), RareState.SOURCE_TRIMMED_BEFORE_COPY);
         region.metIf(summary.contains("delete.retention.ms"), RareState.COPY_MAY_LACK_TOMBSTONES);
-        if (Region.covers(link, Processor.TOPICS)) {
+        deletionMillis = isDeletionPending() ? region.cluster.wallMillis() : deletionMillis;
+        if (Region.covers(link, Processor.TOPICS) && link.getCopiedUntilMs() > deletionMillis) {
             applicationUntilMillis = Math.max(applicationUntilMillis, link.getCopiedUntilMs());
         }
     }
@@ -221,7 +243,7 @@ final class CopyChecker {
                 .map(Map.Entry::getValue)
                 .orElse(0L);
         region.ask(Processor.position(Optional.empty()), result -> {
-            if (result instanceof Result.Ok<Long> position && breaks == breaksBefore) {
+            if (result instanceof Result.Ok<Long> position && breaks == breaksBefore && coversApplication()) {
                 Violation.require(
                         position.value() >= least,
                         Invariant.COPIED_UNTIL_IS_TRUE,
@@ -253,7 +275,7 @@ final class CopyChecker {
     private void requireEnd(TopicPartition partition, long least) {
         int breaksBefore = breaks;
         region.<Marks>ask((node, answer) -> node.tail(partition, ReadConsistency.LEADER, answer), result -> {
-            if (result instanceof Result.Ok<Marks> marks && breaks == breaksBefore) {
+            if (result instanceof Result.Ok<Marks> marks && breaks == breaksBefore && coversApplication()) {
                 Violation.require(
                         marks.value().highWatermark() >= least,
                         Invariant.CONSUMED_INPUT_HAS_OUTPUT,

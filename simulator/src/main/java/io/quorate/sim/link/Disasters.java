@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.link;
 
+import io.quorate.logstore.DataDirectory;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Result;
@@ -11,11 +12,13 @@ import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.archive.restore.ClusterRestore;
 import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.cluster.recovery.LostJournal;
 import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.cluster.recovery.Recovery;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.recovery.Reports;
 import io.quorate.node.replication.bucket.Bucket;
+import io.quorate.raft.log.NodeId;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.machine.MachineDisk;
@@ -23,6 +26,7 @@ import io.quorate.sim.machine.SimulatedBucket;
 import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.recovery.UncheckedCluster;
 import io.quorate.sim.time.Timeline;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +34,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
 
-/** Takes the disks of a copy away, and brings the cluster back: by a recovery from one node, or from its archive. */
+/**
+ * Takes the disks of a copy away, and brings the cluster back: by a recovery from one node, or from its archive. A single node loses its
+ * journal instead. In a cluster with rot, the survivor's log may be damaged; without a disaster, one replica rots, or all.
+ */
 final class Disasters {
     private static final int OFF_MILLIS = 5_000;
     private static final String RESTORED = "-restored";
@@ -43,15 +50,18 @@ final class Disasters {
     /** The nodes that have an empty disk since a recovery. */
     private final List<UncheckedNode> emptied = new ArrayList<>();
 
-    /** The names of the partitions in which a recovery has given up entries. A crash may tear the newest ones. */
+    /** The names of the partitions in which entries may have been given up. A crash may tear the newest ones. */
     final Set<String> damaged = new TreeSet<>();
+
+    /** Empty unless a partition has rotted. */
+    Optional<Rot> rot = Optional.empty();
 
     /** Call it before the nodes start. */
     Disasters(Region region) {
         this.region = region;
         cluster = region.cluster;
         int kind = cluster.prng.nextInt(10);
-        recovers = kind < 2 && cluster.nodes.size() > 1;
+        recovers = kind < 2 || (kind == 3 && cluster.mayRot);
         bucket = kind == 2
                 ? Optional.of(new SimulatedBucket(
                         cluster.time,
@@ -86,13 +96,46 @@ final class Disasters {
      */
     boolean mayStrike(IntConsumer work) {
         if (recovers) {
-            return recover(work);
+            return cluster.nodes.size() > 1 ? recover(work) : loseJournal(cluster.nodes.get(0));
         }
         if (bucket.isPresent() && cluster.oneIn(2)) {
             restore(bucket.get().direct(), work);
             return true;
         }
+        boolean isEverywhere = cluster.nodes.size() == 1 || cluster.oneIn(2);
+        rot = anyRot().filter(
+                        drawn -> drawn.strike(isEverywhere ? cluster.nodes : List.of(cluster.any(cluster.nodes))));
+        region.metIf(rot.isPresent() && !isEverywhere, RareState.COPY_REPAIRED);
         return false;
+    }
+
+    private Optional<Rot> anyRot() {
+        return cluster.mayRot ? region.faults.anyLinked().map(linked -> new Rot(region, linked)) : Optional.empty();
+    }
+
+    private boolean loseJournal(UncheckedNode node) {
+        switchOff();
+        Path file = MachineDisk.DATA_DIRECTORY.resolve("journal/" + cluster.prng.nextInt(2));
+        if (!node.disk().exists(file)) {
+            return false;
+        }
+        node.disk().lose(file);
+        try (DataDirectory directory =
+                DataDirectory.open(node.disk(), MachineDisk.DATA_DIRECTORY, cluster.clusterId, node.id(), 0)) {
+            List<String> report = LostJournal.find(node.disk(), directory, new NodeId(node.id()))
+                    .orElseThrow()
+                    .acceptLoss(0, cluster.wallMillis());
+            region.note("> give up " + file + ": " + report);
+            noteDamage(report, "empty records take their place");
+        }
+        cluster.sightings.met(RareState.COPY_LOST_ITS_JOURNAL);
+        return true;
+    }
+
+    private void noteDamage(List<String> report, String phrase) {
+        report.stream()
+                .filter(line -> line.contains(phrase))
+                .forEach(line -> damaged.add(line.substring(0, line.indexOf(':'))));
     }
 
     private boolean recover(IntConsumer work) {
@@ -102,7 +145,9 @@ final class Disasters {
             region.faults.beginDeafness(survivor);
         }
         work.accept(200 + cluster.prng.nextInt(700));
+        Optional<Rot> drawn = anyRot();
         switchOff();
+        rot = drawn.filter(found -> found.strike(List.of(survivor)));
         List<UncheckedNode> gone =
                 cluster.nodes.stream().filter(node -> node != survivor).toList();
         Plan plan;
@@ -121,9 +166,8 @@ final class Disasters {
             return false;
         }
         region.note("> recover from n" + survivor.id() + ": " + plan.describe());
-        plan.describe().stream()
-                .filter(line -> line.contains("empty entries replace the damaged ones"))
-                .forEach(line -> damaged.add(line.substring(0, line.indexOf(':'))));
+        noteDamage(plan.describe(), "empty entries replace the damaged ones");
+        region.metIf(!damaged.isEmpty(), RareState.COPY_RECOVERED_WITH_DAMAGE);
         Recovery.apply(survivor.disk(), MachineDisk.DATA_DIRECTORY, Optional.of(plan), cluster.wallMillis());
         gone.forEach(UncheckedNode::wipe);
         emptied.addAll(gone);

@@ -41,7 +41,12 @@ public final class LinkRun {
         Prng prng = new Prng(seed);
         int nodes = prng.nextInt(singleOneIn) == 0 ? 1 : 3;
         return new UncheckedCluster(
-                prng, SimulationOptions.draw(prng.split(), Set.of()).frugal(prng), nodes, nodes, false, timeline);
+                prng,
+                SimulationOptions.draw(prng.split(), Set.of()).frugal(prng),
+                nodes,
+                nodes,
+                prng.nextInt(4) == 0,
+                timeline);
     }
 
     private static SimulationReport report(long seed, long calmMillis, List<UncheckedCluster> clusters) {

@@ -12,6 +12,7 @@ import io.quorate.raft.log.Payload;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.UncheckedNode;
 import io.quorate.sim.recovery.UncheckedCluster;
 import io.quorate.v1.CreateLinkRequest;
 import io.quorate.v1.CreateLinkResponse;
@@ -127,11 +128,39 @@ final class Move {
 
     private void meetDisaster() {
         if (disasters.mayStrike(this::work)) {
-            breakMillis = cluster.wallMillis();
-            checker.onBreak(disasters.damaged);
-            acknowledged.clear();
+            onBreak();
         }
         region.faults.end();
+    }
+
+    private void onBreak() {
+        breakMillis = cluster.wallMillis();
+        checker.onBreak(disasters.damaged);
+        acknowledged.clear();
+    }
+
+    /** The operator accepts the loss, or deletes the topic for a new copy. Returns whether no replica is quarantined. */
+    private boolean cureRot() {
+        List<UncheckedNode> quarantined = disasters.rot.map(Rot::quarantined).orElse(List.of());
+        if (quarantined.size() < cluster.nodes.size()) {
+            return quarantined.isEmpty();
+        }
+        Rot rot = disasters.rot.orElseThrow();
+        String topic = rot.partition().topic();
+        boolean isCopied = cluster.registry()
+                .flatMap(registry -> registry.links().topic(topic))
+                .filter(LinkTable::isCopied)
+                .isPresent();
+        if (isCopied && cluster.oneIn(4)) {
+            copyAnew(topic, rot.partition().groupId());
+        } else {
+            disasters.damaged.add(rot.partition().toString());
+            onBreak();
+            rot.acceptLoss(
+                    cluster.any(quarantined),
+                    result -> region.metIf(isCopied && result instanceof Result.Ok, RareState.COPY_ACCEPTED_LOSS));
+        }
+        return false;
     }
 
     private void beginFaults() {
@@ -185,6 +214,7 @@ final class Move {
             }
             if (cluster.oneIn(10)) {
                 disasters.readmit();
+                cureRot();
                 disasters.mayTier(cluster.any(List.copyOf(kafka.source.topics.keySet())));
             }
             cluster.pass(Region.STEP_MILLIS);
@@ -232,20 +262,23 @@ final class Move {
                     checker.check(link);
                     link.getTopicsList().stream()
                             .filter(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED && cluster.oneIn(12))
-                            .forEach(topic -> copyAnew(topic.getName()));
+                            .map(LinkedTopic::getName)
+                            .forEach(topic -> groupIdOf(topic).ifPresent(groupId -> copyAnew(topic, groupId)));
                 },
                 refusal -> {});
     }
 
-    private void copyAnew(String topic) {
-        groupIdOf(topic).ifPresent(groupId -> {
-            deletedHere.add(topic);
-            deletedIds.add(groupId);
-            region.<Boolean>command(
-                    "delete " + topic,
-                    (node, answer) -> node.deleteTopic(topic, groupId, answer),
-                    result -> region.metIf(result instanceof Result.Ok, RareState.HALTED_TOPIC_DELETED));
-        });
+    private void copyAnew(String topic, long groupId) {
+        deletedHere.add(topic);
+        deletedIds.add(groupId);
+        if (Processor.TOPICS.contains(topic)) {
+            checker.onApplicationDeleted(groupId);
+            mayLackOutputs |= hasForced;
+        }
+        region.<Boolean>command(
+                "delete " + topic,
+                (node, answer) -> node.deleteTopic(topic, groupId, answer),
+                result -> region.metIf(result instanceof Result.Ok, RareState.HALTED_TOPIC_DELETED));
     }
 
     private Optional<Long> groupIdOf(String topic) {
@@ -341,6 +374,10 @@ final class Move {
     private void finish() {
         long calmMillis = cluster.wallMillis();
         region.await(() -> "the lost nodes", disasters::readmit);
+        if (disasters.rot.isPresent()) {
+            cluster.pass(Rot.SCRUB_MILLIS);
+            region.await(() -> "the end of the quarantine", this::cureRot);
+        }
         region.await(() -> "the link to catch up: " + region.awaitDescription(), () -> hasCaughtUp(calmMillis));
         if (disasters.hasArchive()) {
             checkRestoredTopic(cluster.any(List.copyOf(kafka.logs.values())));
@@ -374,7 +411,7 @@ final class Move {
             processor.finish();
             boolean mayBeTorn = Processor.TOPICS.stream()
                     .flatMap(topic -> table.topic(topic).stream())
-                    .anyMatch(this::mayBeFromBeforeBreak);
+                    .anyMatch(topic -> mayBeFromBeforeBreak(topic) || isPromotedWithDamage(topic));
             // Kafka's application may start again after the decision, and the link copies until the release.
             boolean hasLateOutputs = table.topic(Processor.OUTPUT.topic())
                     .filter(topic -> topic.getRecordsEnds(0) > topic.getEndOffsets(0))
@@ -451,6 +488,10 @@ final class Move {
     /** A break may have changed the end of the copy after its promotion, or taken the promotion from the registry alone. */
     private boolean mayBeFromBeforeBreak(StoredLinkedTopic topic) {
         return topic.getCompleteMs() < breakMillis || (topic.getMayDiffer() && firstPromotionMillis < breakMillis);
+    }
+
+    private boolean isPromotedWithDamage(StoredLinkedTopic topic) {
+        return topic.getMayDiffer() && disasters.damaged.contains(new TopicPartition(topic.getTopic(), 0).toString());
     }
 
     private void checkPromoted(StoredLinkedTopic topic) {

@@ -173,7 +173,9 @@ final class Processor {
         Map<String, Integer> counts = new TreeMap<>();
         for (Row output : region.await("the output", ReadLog.of(OUTPUT)).rows().values()) {
             String name = output.name();
-            counts.merge(name.substring(name.indexOf(OF) + OF.length()), 1, Integer::sum);
+            if (!name.isEmpty()) {
+                counts.merge(name.substring(name.indexOf(OF) + OF.length()), 1, Integer::sum);
+            }
         }
         region.await("the input", ReadLog.of(INPUT)).rows().forEach((offset, input) -> {
             int count = counts.getOrDefault(input.name(), 0);

@@ -58,7 +58,8 @@ final class RegionFaults {
         return partition;
     }
 
-    private Optional<TopicPartition> anyLinked() {
+    /** The first partition of a topic that a link has created, with its group id. */
+    Optional<TopicPartition> anyLinked() {
         List<TopicPartition> linked = cluster.registry().stream()
                 .flatMap(registry -> registry.links().topics().stream())
                 .map(topic -> new TopicPartition(topic.getTopic(), 0, topic.getGroupId()))

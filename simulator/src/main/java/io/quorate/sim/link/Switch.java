@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.link;
 
-import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal.Reason;
@@ -9,7 +8,6 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
-import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.links.source.QuorateSource;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.sim.coverage.RareState;
@@ -29,8 +27,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
@@ -38,47 +34,12 @@ import java.util.function.Consumer;
  * operator runs any command on any side, also twice at once, and is interrupted.
  */
 final class Switch {
-    private static final TopicPartition TABLE = new TopicPartition("table", 0);
-    private static final String SHARED_KEY = "key-";
+    static final TopicPartition TABLE = new TopicPartition("table", 0);
+    static final String SHARED_KEY = "key-";
     private static final int KEYS = 4;
 
     /** No run writes so many records, so only the hole of a forced promotion has so many offsets. */
     static final long LARGE_HOLE = 1_000_000;
-
-    /** @param end the first offset that the promotion has meant for the producers */
-    private record Promotion(boolean isForced, boolean endsFence, long end) {
-        /** No topic halts or lags for long here, so only the end of a fence says that it may differ. */
-        static Promotion of(StoredLinkedTopic topic, TopicPartition partition) {
-            return new Promotion(
-                    topic.getForced(),
-                    topic.getForced() && topic.getMayDiffer(),
-                    topic.getEndOffsets(partition.partition()));
-        }
-    }
-
-    /**
-     * A record that a cluster has acknowledged.
-     *
-     * @param promotion the last one of that cluster
-     */
-    private record Acknowledged(Region by, long millis, long offset, Row row, Optional<Promotion> promotion) {
-        /**
-         * The guide allows force at a fenced source only if the standby is lost. A standby that is in the midst of its own promotion
-         * may copy the source's hole, before its decision or after it. Both then write behind that hole.
-         */
-        boolean sharesHoleOf(Acknowledged other) {
-            return other.promotion
-                    .filter(theirs -> theirs.endsFence() && theirs.end() > LARGE_HOLE)
-                    .flatMap(theirs -> promotion.filter(own ->
-                            own.end() < theirs.end() - LARGE_HOLE || (!own.isForced() && own.end() >= theirs.end())))
-                    .isPresent();
-        }
-
-        @Override
-        public String toString() {
-            return row + " at offset " + offset + " of " + by.cluster.clusterId + " after " + promotion;
-        }
-    }
 
     private final List<Region> regions;
     private final UncheckedCluster cluster;
@@ -87,19 +48,14 @@ final class Switch {
     private final List<TopicPartition> partitions = new ArrayList<>(List.of(Processor.INPUT));
     private final Map<Region, Processor> processors = new LinkedHashMap<>();
     private final Map<Region, InputQueue> queues = new LinkedHashMap<>();
-    private final Map<TopicPartition, List<Acknowledged>> acknowledged = new TreeMap<>();
-    private final Map<Region, Map<TopicPartition, Promotion>> promotions = new LinkedHashMap<>();
+    private final SwitchChecker checker = new SwitchChecker();
     private final Set<Region> forcedAtFence = new LinkedHashSet<>();
     private final List<ReverseCommand> reversals = new ArrayList<>();
-
-    /** The values of the records that reversals have saved. */
-    private final Set<String> saved = new TreeSet<>();
 
     /** Whether the nodes of the two cannot reach each other. The operator reaches both. */
     private boolean isCut;
 
     private boolean isCalm;
-    private boolean hasForced;
 
     /** Whether a promotion was forced while the link promised nothing for the application. */
     private boolean mayLackOutputs;
@@ -188,6 +144,9 @@ final class Switch {
     /** Returns when the faults have ended, in ms. */
     long run() {
         found();
+        if (cluster.mayRot && processors.isEmpty()) {
+            loseCopiedRecord(regions.get(0));
+        }
         for (int left = 2 + cluster.prng.nextInt(3); left > 0; left--) {
             work(cluster.prng.nextInt(1_500));
             if (cluster.oneIn(4)) {
@@ -229,6 +188,23 @@ final class Switch {
         second.await("its topics", Region.description(), this::hasAllTopics);
     }
 
+    /** The source gives up a record that the standby has. No check excuses that, since a reversal must bring it back or save it. */
+    private void loseCopiedRecord(Region source) {
+        isCalm = true;
+        work(2_000);
+        long nowMillis = cluster.wallMillis();
+        source.await("an append", appending(source, Processor.INPUT));
+        otherThan(source).await("the copy", Region.description(), link -> isCopied(link, partitions, nowMillis));
+        ReadLog log = source.await("a read", ReadLog.of(Processor.INPUT));
+        Rot rot = new Rot(
+                source,
+                new TopicPartition(Processor.INPUT.topic(), 0, log.marks().groupId()));
+        if (log.rows().size() > 2 && rot.strike(log.rows().firstEntry().getValue())) {
+            rot.giveUp(log.rows().firstKey());
+        }
+        isCalm = false;
+    }
+
     private Region.Request<CreateLinkResponse> creation(boolean isDryRun) {
         return Region.creation(
                 CreateLinkRequest.newBuilder().setSelection(Region.ALL).setDryRun(isDryRun));
@@ -240,7 +216,7 @@ final class Switch {
 
     private void work(int millis) {
         for (int left = millis; left > 0; left -= Region.STEP_MILLIS) {
-            regions.forEach(each -> partitions.forEach(partition -> notePromotion(each, partition)));
+            regions.forEach(each -> partitions.forEach(partition -> checker.notePromotion(each, partition)));
             Region region = cluster.any(regions);
             if (cluster.oneIn(60)) {
                 quietUntilMillis = cluster.time.nowMillis() + cluster.prng.nextInt(2_500);
@@ -284,44 +260,11 @@ final class Switch {
                     Row.padded(name, cluster.prng));
             Region.append(node.openAppend(partition, OptionalLong.empty()), Row.batchOf(List.of(row), 0, 0), result -> {
                 result.ifOkOrElse(
-                        offset -> region.after(0, () -> onAcknowledged(region, partition, offset, row)), refusal -> {});
+                        offset -> region.after(0, () -> checker.onAcknowledged(region, partition, offset, row)),
+                        refusal -> {});
                 answer.accept(result);
             });
         };
-    }
-
-    private void onAcknowledged(Region region, TopicPartition partition, long offset, Row row) {
-        Acknowledged record =
-                new Acknowledged(region, cluster.wallMillis(), offset, row, notePromotion(region, partition));
-        for (Acknowledged earlier : acknowledgedIn(partition)) {
-            Violation.require(
-                    earlier.offset() != offset || earlier.sharesHoleOf(record) || record.sharesHoleOf(earlier),
-                    hasForced ? Invariant.NO_OFFSET_IS_GIVEN_TWICE : Invariant.ONE_WRITER,
-                    "%s has %s, and %s",
-                    partition,
-                    earlier,
-                    record);
-        }
-        acknowledgedIn(partition).add(record);
-    }
-
-    /** Returns the promotion under which the cluster writes. A fence takes it from the registry while appends are still under way. */
-    private Optional<Promotion> notePromotion(Region region, TopicPartition partition) {
-        Map<TopicPartition, Promotion> last = promotions.computeIfAbsent(region, first -> new TreeMap<>());
-        region.cluster.registry().map(MetadataStateMachine::links).ifPresent(links -> {
-            Optional<StoredLinkedTopic> promoted =
-                    links.topic(partition.topic()).filter(topic -> topic.getEndOffsetsCount() > 0);
-            if (promoted.isPresent()) {
-                last.put(partition, Promotion.of(promoted.get(), partition));
-            } else if (links.all().stream().noneMatch(StoredLink::getFenced)) {
-                last.remove(partition);
-            }
-        });
-        return Optional.ofNullable(last.get(partition));
-    }
-
-    private List<Acknowledged> acknowledgedIn(TopicPartition partition) {
-        return acknowledged.computeIfAbsent(partition, first -> new ArrayList<>());
     }
 
     // ---- the operator
@@ -335,7 +278,7 @@ final class Switch {
         reversals.removeIf(ReverseCommand::isOver);
         switch (cluster.prng.nextInt(12)) {
             // While a reversal has deleted all topics of a side, the other could get a link without topics.
-            case 0 -> region.command("create", creation(!saved.isEmpty() || hasForced), any -> {});
+            case 0 -> region.command("create", creation(!checker.saved.isEmpty() || checker.hasForced), any -> {});
             case 1 -> {
                 // That gives up the way back if the link is promoted, so it is rare then.
                 if (link.filter(found -> !found.getPromoted()).isPresent() || cluster.oneIn(4)) {
@@ -371,8 +314,8 @@ final class Switch {
     private void force(Region region, LinkDescription link) {
         boolean isUncovered = !link.getPromoted() && !Region.covers(link, Processor.TOPICS);
         // After an earlier force, a reversal may have deleted the input here, and with it the group's only offset.
-        isGroupCopied &= !(hasForced && isUncovered);
-        hasForced = true;
+        isGroupCopied &= !(checker.hasForced && isUncovered);
+        checker.hasForced = true;
         if (link.getFenced()) {
             forcedAtFence.add(region);
         }
@@ -388,18 +331,12 @@ final class Switch {
     }
 
     private ReverseCommand reverse(Region here) {
-        ReverseCommand command = new ReverseCommand(here, otherThan(here), cluster.oneIn(2), this::onSaved, () -> {
+        ReverseCommand command = new ReverseCommand(here, otherThan(here), cluster.oneIn(2), checker::onSaved, () -> {
             cluster.sightings.met(++finishedReversals == 1 ? RareState.LINK_REVERSED : RareState.LINK_REVERSED_TWICE);
         });
         reversals.add(command);
         command.start();
         return command;
-    }
-
-    private void onSaved(Row row) {
-        Violation.require(
-                hasForced, Invariant.PROMOTION_LOSES_NOTHING, "a planned switch has left %s at the source", row);
-        saved.add(row.value());
     }
 
     // ---- checks
@@ -412,7 +349,7 @@ final class Switch {
                 "the source has lost nothing, but: %s",
                 summary);
         isGroupCopied |= finishedReversals == 0
-                && !hasForced
+                && !checker.hasForced
                 && link.getGroups() > 0
                 && link.getTroublesCount() == 0
                 && Region.covers(link, List.of(Processor.INPUT.topic()));
@@ -421,25 +358,10 @@ final class Switch {
             region.ask(
                     ReadLog.of(partition),
                     result -> result.ifOkOrElse(
-                            log -> requireRecords(
+                            log -> checker.requireRecords(
                                     partition, List.of(log), link.getCopiedUntilMs(), Invariant.COPIED_UNTIL_IS_TRUE),
                             refusal -> {}));
         }
-    }
-
-    /** One of these logs has each record that was acknowledged before this time, unless a reversal has saved it. */
-    private void requireRecords(TopicPartition partition, List<ReadLog> logs, long untilMillis, Invariant invariant) {
-        acknowledgedIn(partition)
-                .forEach(record -> Violation.require(
-                        record.millis() >= untilMillis
-                                || record.row().key().startsWith(SHARED_KEY)
-                                || saved.contains(record.row().value())
-                                || logs.stream().anyMatch(log -> record.row()
-                                        .equals(log.rows().get(record.offset()))),
-                        invariant,
-                        "%s lacks %s",
-                        partition,
-                        record));
     }
 
     private void finish() {
@@ -463,16 +385,21 @@ final class Switch {
                             }
                             return settle(writers);
                         });
-        if (writers.isEmpty() || lacksTopicAfterForce(writers.get(0))) {
-            checkWithoutLink();
-        } else {
-            checkWithStandby(writers.get(0));
+        List<TopicPartition> linked = partitions.stream()
+                .filter(partition -> !writers.isEmpty() && !isLeftOutByForce(writers.get(0), partition.topic()))
+                .toList();
+        partitions.stream().filter(partition -> !linked.contains(partition)).forEach(this::checkWithoutLink);
+        if (!linked.isEmpty()) {
+            checkWithStandby(writers.get(0), linked);
         }
     }
 
     /** A reversal may delete a topic just before a force ends its fence. The other cluster then keeps that topic for itself. */
-    private boolean lacksTopicAfterForce(Region writer) {
-        return forcedAtFence.contains(writer) && topics().stream().anyMatch(topic -> !has(writer, topic));
+    private boolean isLeftOutByForce(Region writer, String topic) {
+        return !has(writer, topic)
+                && forcedAtFence.contains(writer)
+                && writer.cluster.registry().orElseThrow().links().topics().stream()
+                        .allMatch(StoredLinkedTopic::getForced);
     }
 
     private static boolean has(Region region, String topic) {
@@ -518,19 +445,17 @@ final class Switch {
         }
     }
 
-    private void checkWithoutLink() {
-        for (TopicPartition partition : partitions) {
-            List<ReadLog> logs = regions.stream()
-                    .filter(region -> has(region, partition.topic()))
-                    .map(region -> region.await("a read", ReadLog.of(partition)))
-                    .toList();
-            requireRecords(partition, logs, Long.MAX_VALUE, Invariant.PROMOTION_LOSES_NOTHING);
-        }
+    private void checkWithoutLink(TopicPartition partition) {
+        List<ReadLog> logs = regions.stream()
+                .filter(region -> has(region, partition.topic()))
+                .map(region -> region.await("a read", ReadLog.of(partition)))
+                .toList();
+        checker.requireRecords(partition, logs, Long.MAX_VALUE, Invariant.PROMOTION_LOSES_NOTHING);
     }
 
-    private void checkWithStandby(Region writer) {
+    private void checkWithStandby(Region writer, List<TopicPartition> linked) {
         Region standby = otherThan(writer);
-        for (TopicPartition partition : partitions) {
+        for (TopicPartition partition : linked) {
             Violation.require(
                     standby.call(standby.cluster.up(), appending(standby, partition)) instanceof Result.Refused,
                     Invariant.ONE_WRITER,
@@ -540,21 +465,24 @@ final class Switch {
                 writer.await("an append", appending(writer, partition));
             }
         }
-        Optional<Processor> processor = Optional.ofNullable(processors.get(writer));
+        Optional<Processor> processor =
+                Optional.ofNullable(processors.get(writer)).filter(any -> linked.equals(partitions));
         processor.ifPresent(Processor::finish);
-        processor.ifPresent(
-                finished -> finished.check(hasForced, input -> mayLackOutputs || saved.contains(input.value())));
-        Optional.ofNullable(queues.get(writer)).ifPresent(InputQueue::finish);
+        processor.ifPresent(finished ->
+                finished.check(checker.hasForced, input -> mayLackOutputs || checker.saved.contains(input.value())));
+        Optional.ofNullable(queues.get(writer))
+                .filter(any -> linked.contains(Processor.INPUT))
+                .ifPresent(InputQueue::finish);
         long nowMillis = cluster.wallMillis();
         standby.await("the copy", Region.description(), link -> {
             check(standby, link);
             cureGroup(standby, link);
-            return Region.covers(link, topics()) && link.getCopiedUntilMs() > nowMillis;
+            return isCopied(link, linked, nowMillis);
         });
-        for (TopicPartition partition : partitions) {
+        for (TopicPartition partition : linked) {
             ReadLog written = writer.await("a read", ReadLog.of(partition));
-            requireRecords(partition, List.of(written), Long.MAX_VALUE, Invariant.PROMOTION_LOSES_NOTHING);
-            requireEqual(partition, written, standby.await("a read", ReadLog.of(partition)));
+            checker.requireRecords(partition, List.of(written), Long.MAX_VALUE, Invariant.PROMOTION_LOSES_NOTHING);
+            checker.requireEqual(partition, written, standby.await("a read", ReadLog.of(partition)));
         }
         if (processor.isPresent()) {
             long written = writer.await("an offset", Processor.position(Optional.empty()));
@@ -568,24 +496,8 @@ final class Switch {
         }
     }
 
-    /** Only a record that a forced promotion has lost, and that was kept, is on one side. */
-    private void requireEqual(TopicPartition partition, ReadLog written, ReadLog copied) {
-        List<Map<String, String>> sides = new ArrayList<>();
-        for (ReadLog log : List.of(written, copied)) {
-            Map<String, String> side = new TreeMap<>();
-            log.rows().forEach((offset, row) -> {
-                if (partition.equals(TABLE) || !saved.contains(row.value())) {
-                    side.put(partition.equals(TABLE) ? row.key() : offset.toString(), row.name() + " at " + offset);
-                }
-            });
-            sides.add(side);
-        }
-        Violation.require(
-                sides.get(0).equals(sides.get(1)),
-                Invariant.COPY_EQUALS_SOURCE,
-                "%s has %s, and its copy %s",
-                partition,
-                sides.get(0).values(),
-                sides.get(1).values());
+    private static boolean isCopied(LinkDescription link, List<TopicPartition> wanted, long millis) {
+        return Region.covers(link, wanted.stream().map(TopicPartition::topic).toList())
+                && link.getCopiedUntilMs() > millis;
     }
 }

@@ -59,7 +59,7 @@ public final class UncheckedCluster {
     public final List<UncheckedNode> nodes = new ArrayList<>();
 
     /** Only then the nodes scrub often, which costs a tenth of the time. */
-    final boolean mayRot;
+    public final boolean mayRot;
 
     private final Timeline timeline;
     private final SimulationOptions options;
@@ -177,7 +177,7 @@ public final class UncheckedCluster {
     }
 
     /** Flips a bit early in a sealed segment of a partition. Returns false if the disk has none. */
-    boolean rot(SimulatedDisk disk, long groupId, Prng place) {
+    public boolean rot(SimulatedDisk disk, long groupId, Prng place) {
         Path log = MachineDisk.DATA_DIRECTORY.resolve("groups/" + groupId);
         List<String> segments =
                 disk.list(log).stream().filter(name -> name.endsWith(".log")).toList();

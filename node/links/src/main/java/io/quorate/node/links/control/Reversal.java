@@ -180,10 +180,6 @@ public final class Reversal {
         } else if (topic.getState() == State.STATE_HALTED && !request.getAcceptDifferences()) {
             obstacles.add(
                     subject + "has halted; `quorate link describe` tells why, and --accept-differences accepts that");
-        } else if (topic.getPredatesSourceLinks() && !request.getAcceptDifferences()) {
-            obstacles.add(
-                    subject + "was copied before the source had feature level 4, so a loss there may not be noted;"
-                            + " compare both sides with `quorate link verify`, and then give --accept-differences");
         }
     }
 
@@ -314,7 +310,9 @@ public final class Reversal {
                 .setName(topic.getTopic())
                 .setGroupId(topic.getGroupId())
                 .setFence(LinkTable.numberOf(topic));
+        // This cluster may have had a loss before it began to list them.
         boolean fits = !promoted.getMayDiffer()
+                && !promoted.getPredatesSourceLinks()
                 && own.size() <= promoted.getPartitionsCount()
                 && !node.registry().links().isDamaged(topic.getTopic());
         boolean hasMore = false;

@@ -17,6 +17,7 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.source.GroupIds;
 import io.quorate.node.links.source.Source;
+import io.quorate.node.links.source.SourceCalls;
 import io.quorate.node.links.source.SourceCalls.Cluster;
 import io.quorate.node.links.source.SourceCalls.Topic;
 import io.quorate.v1.LinkSelection;
@@ -39,12 +40,14 @@ record TopicSync(NodeContext node, Source source) {
      *
      * @param settings by name
      * @param partners by name
+     * @param hasLinks whether the source is a Quorate with that feature
      */
     record Selected(
             Cluster cluster,
             List<Topic> topics,
             Map<String, Result<TopicSettings.Change>> settings,
-            Map<String, List<Partners>> partners) {}
+            Map<String, List<Partners>> partners,
+            boolean hasLinks) {}
 
     /** Leaves out the topics that the link has promoted. */
     void select(StoredLink link, Consumer<Result<Selected>> answer) {
@@ -71,7 +74,9 @@ record TopicSync(NodeContext node, Source source) {
                                             topic.name(),
                                             GroupIds.in(told, topic.partitions().size()));
                                 }
-                                return new Selected(cluster, topics, settings, partners);
+                                boolean hasLinks = texts.values().stream()
+                                        .anyMatch(told -> Boolean.parseBoolean(told.get(SourceCalls.HAS_LINKS)));
+                                return new Selected(cluster, topics, settings, partners, hasLinks);
                             })));
                 }));
     }
@@ -142,11 +147,7 @@ record TopicSync(NodeContext node, Source source) {
             if (translated instanceof Result.Refused<TopicSettings.Change> refused) {
                 problems.put(topic.name(), problem(topic, refused.refusal()));
             } else if (change(
-                    link,
-                    topic,
-                    selected.partners().getOrDefault(topic.name(), List.of()),
-                    ((Result.Ok<TopicSettings.Change>) translated).value(),
-                    outcome -> {
+                    link, topic, selected, ((Result.Ok<TopicSettings.Change>) translated).value(), outcome -> {
                         if (outcome instanceof Outcome.Refused refused && isProblem(link, topic, refused.refusal())) {
                             problems.put(topic.name(), problem(topic, refused.refusal()));
                         }
@@ -190,11 +191,8 @@ record TopicSync(NodeContext node, Source source) {
 
     /** Returns false if there is nothing to change. There is no answer then. */
     private boolean change(
-            StoredLink link,
-            Topic topic,
-            List<Partners> partners,
-            TopicSettings.Change settings,
-            Consumer<Outcome> answer) {
+            StoredLink link, Topic topic, Selected selected, TopicSettings.Change settings, Consumer<Outcome> answer) {
+        List<Partners> partners = selected.partners().getOrDefault(topic.name(), List.of());
         TopicChanges changes = node.metadata().topicChanges();
         int partitions = topic.partitions().size();
         StoredLinkedTopic linked = own(link, topic.name()).orElse(null);
@@ -210,7 +208,7 @@ record TopicSync(NodeContext node, Source source) {
                     .setSourceTopicId(topic.id())
                     .setStage(Stage.STAGE_COPYING)
                     .addAllPartners(partners)
-                    .setPredatesSourceLinks(partners.isEmpty())
+                    .setPredatesSourceLinks(!selected.hasLinks())
                     .setCompleteMs(node.time().millis())
                     .build();
             changes.byLink(new TopicOfLink(first))

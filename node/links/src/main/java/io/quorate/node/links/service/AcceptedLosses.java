@@ -20,8 +20,8 @@ import java.util.function.Consumer;
  * Tells the registry of the partitions in which an operator gives up records. A standby may still have those records, so a reversal
  * must not take the topic for equal.
  *
- * <p>The loss cannot wait for the registry, which may be down too. So the partition's nodes first store a note, and each tells the
- * registry as soon as it can. Event loop only.
+ * <p>The registry may be down too, so only a linked topic waits for it. The partition's nodes always store a note before the loss, and
+ * each tells the registry as soon as it can. Event loop only.
  */
 final class AcceptedLosses {
     private static final ProtobufKind<Damaged, Damaged> TELL =
@@ -35,13 +35,26 @@ final class AcceptedLosses {
     AcceptedLosses(NodeContext node) {
         this.node = node;
         this.notes = node.factory().lossNotes();
-        node.factory().beforeEachLoss(this::note);
+        node.factory().beforeEachLoss(this::prepare);
         NOTE.register(node.questions(), this::store);
         TELL.register(node.questions(), this::list);
     }
 
-    private void note(GroupName partition, Consumer<Result<?>> then) {
+    private void prepare(GroupName partition, Consumer<Result<?>> then) {
         Damaged damaged = Damaged.newBuilder().addGroupIds(partition.groupId()).build();
+        if (!node.registry().links().isLinked(partition.topic())) {
+            note(partition, damaged, then);
+            return;
+        }
+        node.questions()
+                .askLeader(
+                        GroupName.METADATA,
+                        TELL.question(damaged),
+                        told -> told.ifOkOrElse(
+                                listed -> note(partition, damaged, then), refusal -> then.accept(notYet("the metadata must first list the loss in a linked topic: " + refusal.message()))));
+    }
+
+    private void note(GroupName partition, Damaged damaged, Consumer<Result<?>> then) {
         List<NodeId> peers = node.registry().partition(partition.groupId()).stream()
                 .flatMap(state -> state.holders().stream())
                 .map(MemberId::node)
@@ -70,10 +83,11 @@ final class AcceptedLosses {
                             tell();
                             answer.accept(new Result.Ok<>(stored));
                         },
-                        fault -> answer.accept(new Result.Refused<>(Refusal.of(
-                                Reason.CHANGE_REFUSED,
-                                "nothing was given up, because " + fault.getMessage()
-                                        + "; make room or mend the disk, and try again"))));
+                        fault -> answer.accept(notYet(fault.getMessage())));
+    }
+
+    private static <T> Result<T> notYet(String why) {
+        return new Result.Refused<>(Refusal.of(Reason.CHANGE_REFUSED, "nothing was given up, because " + why + "; mend that, and try again"));
     }
 
     /** Call it at intervals. It asks until the registry here lists the topics. */
@@ -85,9 +99,11 @@ final class AcceptedLosses {
         }
     }
 
-    /** A node whose registry lags asks again and again. */
+    /** A node whose registry lags asks again and again, which must not fill the log. */
     private void list(Damaged damaged, Consumer<Result<Damaged>> answer) {
-        if (node.registry().links().unlistedLosses(damaged.getGroupIdsList()).isEmpty()) {
+        List<Long> groupIds = damaged.getGroupIdsList();
+        if (groupIds.stream().allMatch(node.registry()::hasGiven)
+                && node.registry().links().unlistedLosses(groupIds).isEmpty()) {
             answer.accept(new Result.Ok<>(Damaged.getDefaultInstance()));
             return;
         }

@@ -92,10 +92,6 @@ public final class LinkService implements NodeService {
         this.requests = new LinkRequests(node, sources, this::leaderOf);
         this.losses = new AcceptedLosses(node);
         coordinators.holdWhile(topic -> node.registry().links().isLinked(topic));
-        node.factory().findLinksIn(partition -> node.registry()
-                .links()
-                .whyNotWritable(partition.topic())
-                .isPresent());
         Copies.REPORT.register(
                 node.questions(), (request, answer) -> answer.accept(new Result.Ok<>(report(request.getLink()))));
     }

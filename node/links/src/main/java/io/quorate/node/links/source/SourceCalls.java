@@ -26,6 +26,9 @@ public interface SourceCalls extends AutoCloseable {
     /** The limits of a cluster keep its users and rules well below this size. */
     int MAX_ACCESS_BYTES = 32 << 20;
 
+    /** The setting of a topic by which a Quorate tells a link whether it has the feature of links itself. */
+    String HAS_LINKS = "has.links";
+
     /** The answer to {@link #readAccess} from any source but a Quorate. */
     Refusal NO_QUORATE = Refusal.of(
             Refusal.Reason.FEATURE_NOT_ENABLED,

@@ -187,6 +187,7 @@ public final class QuorateSource implements SourceCalls {
                         Map<String, String> texts = new TreeMap<>();
                         texts.put("cleanup.policy", settings.asksForCompaction() ? "compact" : "delete");
                         texts.put(GroupIds.SETTING, GroupIds.textOf(topic));
+                        texts.put(HAS_LINKS, "true");
                         texts.put("retention.ms", "-1");
                         texts.put("retention.bytes", "-1");
                         Stream.of(TopicSetting.SEGMENT_MS, TopicSetting.MIN_CLEANABLE_DIRTY_RATIO)

@@ -16,7 +16,6 @@ import io.quorate.node.replication.compaction.Compactor;
 import io.quorate.node.replication.compaction.RoomMaker;
 import io.quorate.node.replication.delivery.NodeQueues;
 import io.quorate.node.replication.delivery.PartitionQueues;
-import io.quorate.node.replication.link.LinkRefusals;
 import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
@@ -28,7 +27,6 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Hosts the replica of a partition with records, its queues, and the keeper of its base. */
@@ -37,7 +35,6 @@ final class HostedPartition implements HostedReplica {
     private final Compactor compactor;
     private final RoomMaker room;
     private final PartitionQueues queues;
-    private final Predicate<PartitionReplica> isLinked;
 
     /** Null until the topic is compacted or tiered, or any replica turns out to have a base. */
     private @Nullable BaseKeeper keeper;
@@ -53,13 +50,11 @@ final class HostedPartition implements HostedReplica {
             Compactor compactor,
             NodeQueues shared,
             ByteLimits limits,
-            Predicate<PartitionReplica> isLinked,
             HeldBase base,
             TopicSettings settings,
             boolean mayRecycle) {
         this.partition = partition;
         this.compactor = compactor;
-        this.isLinked = isLinked;
         this.mayRecycle = mayRecycle;
         this.room = new RoomMaker(partition, compactor, limits, this::hasten);
         partition.afterEachApply(room::onApplied);
@@ -154,9 +149,7 @@ final class HostedPartition implements HostedReplica {
 
     @Override
     public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        if (isLinked.test(partition)) {
-            answer.accept(new Result.Refused<>(LinkRefusals.lossNotAccepted(partition.name())));
-        } else if (hasDamagedBase()) {
+        if (hasDamagedBase()) {
             keeper().acceptLoss(gone, answer);
         } else {
             replica().health().acceptLoss(gone, answer);
@@ -165,7 +158,7 @@ final class HostedPartition implements HostedReplica {
 
     @Override
     public boolean mayGiveUpRecords() {
-        return !isLinked.test(partition) && (!replica().isRunning() || hasDamagedBase());
+        return !replica().isRunning() || hasDamagedBase();
     }
 
     private boolean hasDamagedBase() {

@@ -29,7 +29,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 
 /**
  * Starts the replica for a log that has been opened. Services register the parts that they have inside replicas here. They do so
@@ -50,7 +49,6 @@ public final class ReplicaFactory {
     private TransactionCoordinators coordinators = TransactionCoordinators.NONE;
 
     private ByteLimits limits = ByteLimits.NONE;
-    private Predicate<PartitionReplica> isLinked = PartitionReplica::followsLink;
     private BiConsumer<GroupName, Consumer<Result<?>>> beforeLoss =
             (partition, then) -> then.accept(new Result.Ok<>(true));
 
@@ -88,14 +86,6 @@ public final class ReplicaFactory {
 
     public void reportDeadRecordsTo(DeadRecords.Listener listener) {
         queues.setSender(listener);
-    }
-
-    /**
-     * Says which partitions a link copies, so that no loss is accepted in them. A damaged replica applies no entries, so its own
-     * state may lack the link or the promotion.
-     */
-    public void findLinksIn(Predicate<GroupName> registry) {
-        isLinked = partition -> registry.test(partition.name());
     }
 
     /** Each attempt to give up the records of a damaged partition waits for this step, which may refuse it. */
@@ -151,7 +141,6 @@ public final class ReplicaFactory {
         TopicSettings settings = slot.wanted.settings();
         PartitionReplica partition =
                 new PartitionReplica(context, name, opened.log(), cores, logs, coordinators, limits, settings);
-        return new HostedPartition(
-                partition, compactor, queues, limits, each -> isLinked.test(each), opened.base(), settings, recycling);
+        return new HostedPartition(partition, compactor, queues, limits, opened.base(), settings, recycling);
     }
 }

@@ -37,14 +37,6 @@ public final class LinkRefusals {
                 .retryAfter(LINKED_RETRY_MILLIS);
     }
 
-    public static Refusal lossNotAccepted(GroupName group) {
-        return Refusal.of(
-                Reason.CHANGE_REFUSED,
-                "a link copies " + group.label() + ", so its source may still have the lost records; delete the topic"
-                        + " so that the link copies it anew, or first run quorate link promote, which ends the copy for good."
-                        + " If a reversal has fenced the topic, do not delete it: promote it by force, accept the loss, and reverse again");
-    }
-
     public static Refusal notEnabled() {
         return Refusal.of(
                 Reason.FEATURE_NOT_ENABLED,

@@ -14,6 +14,7 @@ import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
@@ -33,12 +34,12 @@ import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.log.EntryType;
 import io.quorate.v1.LinkedTopic.State;
-import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.PromoteLinkResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -230,12 +231,30 @@ class DamagedCopyTest {
                 .anyMatch(topic -> topic.getName().equals(ORDERS.topic()) && topic.getMayDiffer()));
     }
 
-    @Test
-    @DisplayName("may have had a loss unnoted if its source told no group ids, as Kafka and older releases do")
-    void olderSource() {
-        follow(new VirtualCluster(1));
+    @ParameterizedTest(name = "nodes: {0}")
+    @ValueSource(ints = {1, 3})
+    @DisplayName("halts as a copy after accept-loss, and can then be promoted without its source;")
+    void acceptLossInCopy(int nodes) {
+        rotCopy(nodes);
+        assertTrue(
+                linked.tryPromotion(request -> request.setForce(true)).value().getObstaclesCount() > 0);
 
-        assertTrue(linked.describe().getTopicsList().stream().allMatch(LinkedTopic::getPredatesSourceLinks));
+        cluster.poll("the loss", () -> !accept(cluster.node(1)).isRefused());
+
+        assertEquals(State.STATE_HALTED, stateOf(linked.describe(), ORDERS.topic()));
+        linked.promote(request -> request.setForce(true));
+        assertEquals(Map.of(0L, "a", 1L, "", 2L, "c"), linked.records(ORDERS.topic(), 0));
+    }
+
+    @Test
+    @DisplayName("keeps its damage as a copy while the registry cannot list it")
+    void acceptLossInCopyWithoutRegistry() {
+        rotCopy(3);
+        silenceRegistry();
+
+        String refusal = accept(cluster.node(1)).refusal().message();
+
+        assertTrue(refusal.startsWith("nothing was given up, because the metadata must first list"), refusal);
     }
 
     @Test
@@ -270,10 +289,7 @@ class DamagedCopyTest {
         rotSecondRecord(cluster.all().stream()
                 .filter(each -> VirtualCluster.localTail(each, ORDERS) instanceof Result.Ok)
                 .toList());
-        cluster.network()
-                .drop((from, message) ->
-                        message instanceof PeerMessage.ForGroup raft && raft.groupId() == GroupName.METADATA.groupId());
-        cluster.run(3_000);
+        silenceRegistry();
 
         accept(node).value();
         node.kill();
@@ -314,6 +330,17 @@ class DamagedCopyTest {
         assertEquals(new LostRecords(1, 2), accept(node).value());
     }
 
+    /** The source is lost, and the second record of the copy is damaged on all nodes. */
+    private void rotCopy(int nodes) {
+        cluster = new VirtualCluster(nodes);
+        linked = new LinkedCluster(cluster);
+        linked.source.create(ORDERS.topic(), 1);
+        linked.source.log(ORDERS.topic(), 0).append("a", "b", "c");
+        linked.follow();
+        linked.source.isDown = true;
+        rotSecondRecord(cluster.all());
+    }
+
     /** Returns the leader. */
     private VirtualNode startWithRecords(int nodes, int replicas) {
         cluster = VirtualCluster.started(nodes);
@@ -328,6 +355,13 @@ class DamagedCopyTest {
                 node -> StoredFrame.killAndList(node, EntryType.RECORDS).get(1).rot(false));
         nodes.forEach(VirtualNode::start);
         cluster.awaitReady();
+        cluster.run(3_000);
+    }
+
+    private void silenceRegistry() {
+        cluster.network()
+                .drop((from, message) ->
+                        message instanceof PeerMessage.ForGroup raft && raft.groupId() == GroupName.METADATA.groupId());
         cluster.run(3_000);
     }
 

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.FoundOffset;
 import io.quorate.node.api.Freshness;
-import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
@@ -39,10 +38,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -169,24 +166,6 @@ class FollowingPartitionTest {
 
         copied.take(new LinkStep.Release(NUMBER, 5));
         cluster.poll("the retention", () -> copied.look().startOffset() == 5);
-    }
-
-    @Test
-    @DisplayName("accepts no loss, unless the registry says that it is promoted")
-    void loss() {
-        follow(TopicSettings.DEFAULT);
-        Supplier<String> refusal = () -> {
-            Answer<LostRecords> answer = new Answer<>();
-            copied.leader().sources().node().partitions().acceptLoss(copied.name, Set.of(), answer::take);
-            cluster.await("an answer", answer::isThere);
-            return answer.refusal().message();
-        };
-        // The registry decides, and it has no link in this test.
-        cluster.all().forEach(node -> node.sources().node().factory().findLinksIn(copied.name::equals));
-        assertTrue(refusal.get().contains("copies it anew"));
-
-        cluster.all().forEach(node -> node.sources().node().factory().findLinksIn(partition -> false));
-        assertFalse(refusal.get().contains("copies it anew"));
     }
 
     @Test

@@ -7,20 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
-import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.service.LinkApi;
 import io.quorate.node.links.source.ModelSource;
 import io.quorate.node.links.source.ModelSource.Kind;
-import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.link.LinkProgress;
-import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualGroup;
@@ -38,7 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -211,30 +205,6 @@ class LinkTest {
             assertFalse(troubles.contains("does not serve"), troubles);
             cluster.run(100);
         }
-    }
-
-    @Test
-    @DisplayName("accepts no loss in its partitions, whatever their own state says")
-    void acceptsNoLoss() {
-        linked.follow();
-        NodeContext leader = linked.leader(ORDERS).sources().node();
-        long groupId = leader.registry()
-                .topic("orders")
-                .orElseThrow()
-                .partitions()
-                .get(0)
-                .groupId();
-        GroupName name = new GroupName(groupId, "orders", 0);
-        Answer<LinkProgress> released = new Answer<>();
-        leader.partitions().link(name, new LinkStep.Release(groupId, 0), released::take);
-        cluster.await("the release", released::isThere);
-        assertTrue(released.value().state().isReleased());
-
-        Answer<LostRecords> loss = new Answer<>();
-        leader.partitions().acceptLoss(name, Set.of(), loss::take);
-        cluster.await("an answer", loss::isThere);
-
-        assertHas(loss.refusal().message(), "copies it anew");
     }
 
     // ---- copied until

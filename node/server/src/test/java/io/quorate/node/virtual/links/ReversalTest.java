@@ -478,26 +478,6 @@ class ReversalTest {
         assertEquals(Set.of("a", "lost", "lost value"), regions.saved);
     }
 
-    @Test
-    @DisplayName("fences nothing if a copy is older than the source's notes of losses, unless differences are accepted")
-    void olderSource() {
-        LinkDescription.Builder link = west.describe().toBuilder();
-        link.getTopicsBuilder(0).setPredatesSourceLinks(true);
-
-        ReverseLinkResponse state =
-                regions.reverse(west).askSource(link.build()).value();
-
-        assertHas(state.getObstaclesList().toString(), "before the source had feature level 4");
-        assertEquals(1, append(east, ORDERS, "b"));
-        ReverseLinkRequest accepting = ReverseLinkRequest.newBuilder()
-                .setLink(link)
-                .setAcceptDifferences(true)
-                .build();
-        east.<ReverseLinkResponse>ask((links, answer) -> links.reverse(accepting, answer))
-                .value();
-        assertTrue(east.describe().getFenced());
-    }
-
     private static void noteDamage(LinkedCluster side) {
         LinkChange damage = new LinkChange(ChangeLinksCommand.newBuilder()
                 .setDamaged(ChangeLinksCommand.Damaged.newBuilder().addGroupIds(idOf(side, "orders")))

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.link;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.api.LostRecords;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.raft.Prng;
+import io.quorate.sim.coverage.RareState;
+import io.quorate.sim.machine.MachineDisk;
+import io.quorate.sim.machine.UncheckedNode;
+import io.quorate.sim.recovery.UncheckedCluster;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** Damages the sealed segments of one partition. The cluster must be drawn with rot, so that its nodes find that soon. */
+record Rot(Region region, TopicPartition partition) {
+    /** By then, a running node has read all its segments. */
+    static final int SCRUB_MILLIS = 3_000;
+
+    /** Hits an entry of any type. Returns false if no disk has a sealed segment. */
+    boolean strike(List<UncheckedNode> nodes) {
+        UncheckedCluster cluster = region.cluster;
+        long place = cluster.prng.nextLong();
+        List<UncheckedNode> hit = nodes.stream()
+                .filter(node -> cluster.rot(node.disk(), partition.groupId(), new Prng(place)))
+                .toList();
+        hit.forEach(node -> cluster.note(node.id(), "! " + partition + " rots"));
+        return !hit.isEmpty();
+    }
+
+    /** Hits this record on all nodes. Does nothing, and returns false, unless each has it in a sealed segment. */
+    boolean strike(Row row) {
+        List<Runnable> flips = region.cluster.nodes.stream()
+                .flatMap(node -> flipOf(node.disk(), row).stream())
+                .toList();
+        if (flips.size() < region.cluster.nodes.size()) {
+            return false;
+        }
+        region.note("! " + row + " of " + partition + " rots everywhere");
+        flips.forEach(Runnable::run);
+        return true;
+    }
+
+    private Optional<Runnable> flipOf(SimulatedDisk disk, Row row) {
+        Path log = MachineDisk.DATA_DIRECTORY.resolve("groups/" + partition.groupId());
+        // Only forced bytes can rot.
+        SimulatedDisk forced = disk.forcedOnly(log);
+        List<String> segments =
+                forced.list(log).stream().filter(name -> name.endsWith(".log")).toList();
+        for (String sealed : segments.subList(0, Math.max(0, segments.size() - 1))) {
+            Path file = log.resolve(sealed);
+            int at = new String(forced.contents(file), StandardCharsets.ISO_8859_1).indexOf(row.value());
+            if (at >= 0) {
+                return Optional.of(() -> disk.rot(file, at, 1, 1));
+            }
+        }
+        return Optional.empty();
+    }
+
+    List<UncheckedNode> quarantined() {
+        return region.cluster.up().stream()
+                .filter(node -> node.api().view().localGroups().stream()
+                        .anyMatch(group ->
+                                group.groupId() == partition.groupId() && group.role() == ReplicaRole.QUARANTINED))
+                .toList();
+    }
+
+    /** Accepts the loss, while faults hit the registry, until readers get an empty record at this offset. */
+    void giveUp(long offset) {
+        UncheckedCluster cluster = region.cluster;
+        region.await(() -> "the loss", () -> {
+            List<UncheckedNode> nodes = quarantined();
+            if (!nodes.isEmpty()) {
+                region.faults.interrupt(20);
+                acceptLoss(cluster.any(nodes), any -> {});
+                cluster.pass(cluster.prng.nextInt(600));
+                region.faults.restartAll();
+                region.faults.end();
+            }
+            return region.call(cluster.up(), ReadLog.of(partition)) instanceof Result.Ok<ReadLog> read
+                    && read.value().rows().subMap(offset, offset + 1).values().stream()
+                            .anyMatch(row -> row.value().isEmpty());
+        });
+        cluster.sightings.met(RareState.SOURCE_ACCEPTED_LOSS);
+    }
+
+    void acceptLoss(UncheckedNode at, Consumer<Result<LostRecords>> answer) {
+        region.note("> accept the loss in " + partition + " at n" + at.id());
+        region.ask(List.of(at), (node, done) -> node.acceptLoss(partition, Set.of(), done), answer);
+    }
+}
