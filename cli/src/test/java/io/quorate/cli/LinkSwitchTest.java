@@ -223,6 +223,26 @@ class LinkSwitchTest {
         assertRefused("a link copies the group's offsets", west, "read orders --group billing --timeout 5s");
     }
 
+    @Test
+    @DisplayName("verify and reverse go on behind records whose loss was accepted")
+    void lostRecords() throws IOException {
+        appendLost(east);
+        append(east, "b");
+        assertSays("compared 2 records", verify(west, "west"));
+        ok(west, "link promote dr --force");
+        appendLost(east);
+        append(east, "uncopied");
+
+        Ran declined = at(west).typed("y\nn\n").run("link", "reverse", "dr", "--source-bootstrap", east);
+
+        assertSays("the source stays fenced", declined.err());
+        assertEquals(List.of("4=uncopied"), saved());
+    }
+
+    private void appendLost(String address) {
+        ok(at(address).withInput("x\n"), "append orders --header quorate.lost=");
+    }
+
     /** The ways in which an application uses its own checkpoints. */
     enum Application {
         RESUMES_AT_THEM,

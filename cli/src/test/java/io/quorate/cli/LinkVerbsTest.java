@@ -174,7 +174,7 @@ class LinkVerbsTest {
 
         assertSays("1 topic unknown, 1 topic following", shown);
         assertSays("1970-01-01T00:00:01Z (", shown);
-        assertSays("7 offsets behind, as far as the source's ends are known; about 5 min left", shown);
+        assertSays("7 offsets behind, as far as the ends are known; about 5 min left", shown);
         assertSays(SHOWN, shown);
         assertSays("orders\tfollowing\t1\t7\nnewer\tunknown\t1\t?\n", shown);
         assertSays(

@@ -23,6 +23,11 @@ public final class Confirmation {
      * @throws CliException unless the change may be made
      */
     public void require(Terminal terminal, List<String> price) {
+        require(terminal, price, "nothing was changed");
+    }
+
+    /** @param ifDeclined the state in which the command then ends */
+    public void require(Terminal terminal, List<String> price, String ifDeclined) {
         price.forEach(sentence -> terminal.error("warning: " + sentence));
         if (price.isEmpty() || given || !terminal.isTyped()) {
             return;
@@ -30,7 +35,7 @@ public final class Confirmation {
         terminal.err().print("Go on? [y/N] ");
         terminal.err().flush();
         if (!answer(terminal).matches("(?i)y|yes")) {
-            throw CliException.precondition("NOT_CONFIRMED", "nothing was changed", "answer y, or add --yes");
+            throw CliException.precondition("NOT_CONFIRMED", ifDeclined, "answer y, or add --yes");
         }
     }
 

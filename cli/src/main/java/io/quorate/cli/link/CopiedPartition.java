@@ -109,6 +109,10 @@ record CopiedPartition(QuorateClient client, Partition partition, boolean showsA
             try {
                 polled = reader.poll(POLL).iterator();
             } catch (QuorateException e) {
+                if (e.kind() == QuorateException.Kind.RECORDS_LOST) {
+                    // The reader has passed them, so they count as a hole.
+                    return;
+                }
                 if (e.kind() != QuorateException.Kind.DELETES_MISSED || reader.position() == openedAt) {
                     throw failure(e);
                 }

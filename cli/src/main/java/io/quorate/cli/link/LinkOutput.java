@@ -106,7 +106,7 @@ final class LinkOutput {
     private static String progress(LinkInfo link) {
         boolean known = link.topics().stream().allMatch(topic -> behind(topic).isPresent());
         return Confirmation.count(link.offsetsBehind(), "offset") + " behind"
-                + (known ? "" : ", as far as the source's ends are known")
+                + (known ? "" : ", as far as the ends are known")
                 + link.remaining()
                         .map(left -> "; about " + Durations.age(left.toMillis()) + " left")
                         .orElse("");

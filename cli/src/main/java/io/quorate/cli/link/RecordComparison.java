@@ -19,6 +19,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the records of one partition on both sides of a link, while retention, compaction and producers go on.
@@ -43,6 +44,8 @@ import java.util.function.Predicate;
 final class RecordComparison {
     /** Compaction may replace the record that clears a suspect by one beyond the end of a read, so the read goes on. */
     private static final int MAX_READS_AHEAD = 8;
+
+    private static final String LOST = "quorate.lost";
 
     interface Listener {
         void onDifference(long offset, String what);
@@ -180,25 +183,36 @@ final class RecordComparison {
     private void merge(long until) throws IOException {
         try (Cursor originals = source.read(position, until);
                 Cursor copies = copy.read(position, until)) {
-            Entry original = originals.next();
-            Entry copied = copies.next();
+            Entry original = nextIntact(originals);
+            Entry copied = nextIntact(copies);
             while (suspects.size() < maxSuspects) {
                 if (original != null && copied != null && original.offset() == copied.offset()) {
                     onBothSides(original, copied);
-                    original = originals.next();
-                    copied = copies.next();
+                    original = nextIntact(originals);
+                    copied = nextIntact(copies);
                 } else if (original != null && (copied == null || original.offset() < copied.offset())) {
                     onOneSide(original, /* atSource= */ true);
-                    original = originals.next();
+                    original = nextIntact(originals);
                 } else if (copied != null) {
                     onOneSide(copied, /* atSource= */ false);
-                    copied = copies.next();
+                    copied = nextIntact(copies);
                 } else {
                     passHole(until);
                     return;
                 }
             }
         }
+    }
+
+    /** An empty record that replaces a lost one counts as none. */
+    private static @Nullable Entry nextIntact(Cursor cursor) throws IOException {
+        Entry record = cursor.next();
+        while (record != null
+                && record.headers().size() == 1
+                && record.headers().get(0).name().equals(LOST)) {
+            record = cursor.next();
+        }
+        return record;
     }
 
     private void passHole(long until) {

@@ -244,10 +244,11 @@ final class ReverseVerb extends ClientVerb {
         confirmation.require(
                 terminal(),
                 dropped.stream()
-                        .map(
-                                topic -> "this deletes the topic " + TextBytes.escaped(topic.name())
-                                        + " at the fenced source, which then copies it anew, with default replication and tiering")
-                        .toList());
+                        .map(topic -> "this deletes the topic " + TextBytes.escaped(topic.name())
+                                + " at the fenced source, where it may differ from the one here; the source then copies it anew,"
+                                + " with default replication and tiering")
+                        .toList(),
+                "applications can write here, and the source stays fenced until the command is run again");
         confirmed.addAll(dropped);
     }
 

@@ -7,6 +7,7 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextBytes;
 import io.quorate.client.LogRecord;
 import io.quorate.client.QuorateClient;
+import io.quorate.client.QuorateException;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReceivedRecord;
@@ -109,7 +110,7 @@ record UncopiedRecords(QuorateClient source, QuorateClient copy, Path directory,
         try (Reader reader = client.reader(topic, partition, range)) {
             for (long movedNanos = System.nanoTime(); reader.position() < until; ) {
                 long before = reader.position();
-                for (ReceivedRecord record : reader.poll(POLL)) {
+                for (ReceivedRecord record : poll(reader)) {
                     sink.accept(json(topic, record));
                     records++;
                 }
@@ -123,6 +124,18 @@ record UncopiedRecords(QuorateClient source, QuorateClient copy, Path directory,
             }
         }
         return records;
+    }
+
+    /** Nothing is left to save of records whose loss was accepted. The reader goes on behind them. */
+    private static List<ReceivedRecord> poll(Reader reader) {
+        try {
+            return reader.poll(POLL);
+        } catch (QuorateException e) {
+            if (e.kind() != QuorateException.Kind.RECORDS_LOST) {
+                throw e;
+            }
+            return List.of();
+        }
     }
 
     /** The names are those of {@code quorate read -o json}. */

@@ -95,7 +95,7 @@ function progress(described) {
   return figures([
     {label: 'Copied until', value: copiedUntil(described), note: isKnown(described) ? `${moment(described.copiedUntilMs)}${except}` : '', tone: isLate(described) ? 'warn' : undefined},
     {label: 'Topics in their first copy', value: html`${count(copying)}<small>of ${count(described.topics.length)}</small>`},
-    {label: 'Offsets behind', value: count(described.offsetsBehind), note: lacksEnds ? 'as far as the source’s ends are known' : ''},
+    {label: 'Offsets behind', value: count(described.offsetsBehind), note: lacksEnds ? 'as far as the ends are known' : ''},
     {label: 'Time left', value: timeLeft(described), note: 'at the recent rate'},
   ]);
 }

@@ -142,7 +142,7 @@ final class Move {
     /** The operator accepts the loss, or deletes the topic for a new copy. Returns whether no replica is quarantined. */
     private boolean cureRot() {
         List<UncheckedNode> quarantined = disasters.rot.map(Rot::quarantined).orElse(List.of());
-        if (quarantined.size() < cluster.nodes.size()) {
+        if (quarantined.size() <= cluster.nodes.size() / 2) {
             return quarantined.isEmpty();
         }
         Rot rot = disasters.rot.orElseThrow();

@@ -71,23 +71,24 @@ record Rot(Region region, TopicPartition partition) {
                 .toList();
     }
 
-    /** Accepts the loss, while faults hit the registry, until readers get an empty record at this offset. */
-    void giveUp(long offset) {
+    /** Accepts the loss, while faults hit the registry, until the partition is read again. A journal may have mended it instead. */
+    void giveUp() {
         UncheckedCluster cluster = region.cluster;
+        // A node would otherwise serve the record from its memory.
+        region.faults.restartAll();
         region.await(() -> "the loss", () -> {
             List<UncheckedNode> nodes = quarantined();
             if (!nodes.isEmpty()) {
                 region.faults.interrupt(20);
-                acceptLoss(cluster.any(nodes), any -> {});
-                cluster.pass(cluster.prng.nextInt(600));
+                acceptLoss(
+                        cluster.any(nodes),
+                        result -> region.metIf(result instanceof Result.Ok, RareState.SOURCE_ACCEPTED_LOSS));
+                cluster.pass(20 + cluster.prng.nextInt(600));
                 region.faults.restartAll();
                 region.faults.end();
             }
-            return region.call(cluster.up(), ReadLog.of(partition)) instanceof Result.Ok<ReadLog> read
-                    && read.value().rows().subMap(offset, offset + 1).values().stream()
-                            .anyMatch(row -> row.value().isEmpty());
+            return region.call(cluster.up(), ReadLog.of(partition)) instanceof Result.Ok;
         });
-        cluster.sightings.met(RareState.SOURCE_ACCEPTED_LOSS);
     }
 
     void acceptLoss(UncheckedNode at, Consumer<Result<LostRecords>> answer) {

@@ -200,7 +200,7 @@ final class Switch {
                 source,
                 new TopicPartition(Processor.INPUT.topic(), 0, log.marks().groupId()));
         if (log.rows().size() > 2 && rot.strike(log.rows().firstEntry().getValue())) {
-            rot.giveUp(log.rows().firstKey());
+            rot.giveUp();
         }
         isCalm = false;
     }

@@ -284,7 +284,7 @@ final class LinkStatus {
                         .addPartitionsBuilder()
                         .addAllKept(kept)
                         .setNextOffset(copy.nextOffset())
-                        .setSourceNextOffset(sourceEnd);
+                        .setSourceNextOffset(copy.report().isPresent() ? sourceEnd : -1);
                 troubleOf(copy).ifPresent(why -> troubles.add(copy.partition(), why));
                 copy.report()
                         .filter(report -> report.missedOffsets() > 0)

@@ -28,11 +28,14 @@ final class Sentences {
     }
 
     List<String> toList() {
-        Stream<String> first = causes.entrySet().stream().limit(MAX_SENTENCES).map(each -> {
-            List<Partition> partitions = each.getValue();
-            String others = partitions.size() > 1 ? " and " + (partitions.size() - 1) + " more" : "";
-            return partitions.isEmpty() ? each.getKey() : partitions.get(0) + others + ": " + each.getKey();
-        });
+        Stream<String> first = causes.entrySet().stream()
+                .limit(MAX_SENTENCES)
+                .map(each -> {
+                    List<Partition> partitions = each.getValue();
+                    String others = partitions.size() > 1 ? " and " + (partitions.size() - 1) + " more" : "";
+                    return partitions.isEmpty() ? each.getKey() : partitions.get(0) + others + ": " + each.getKey();
+                })
+                .distinct();
         return causes.size() > MAX_SENTENCES
                 ? Stream.concat(first, Stream.of("and " + (causes.size() - MAX_SENTENCES) + " more"))
                         .toList()

@@ -51,7 +51,10 @@ final class AcceptedLosses {
                         GroupName.METADATA,
                         TELL.question(damaged),
                         told -> told.ifOkOrElse(
-                                listed -> note(partition, damaged, then), refusal -> then.accept(notYet("the metadata must first list the loss in a linked topic: " + refusal.message()))));
+                                listed -> note(partition, damaged, then),
+                                refusal ->
+                                        then.accept(notYet("the metadata must first list the loss in a linked topic: "
+                                                + refusal.message()))));
     }
 
     private void note(GroupName partition, Damaged damaged, Consumer<Result<?>> then) {
@@ -87,7 +90,8 @@ final class AcceptedLosses {
     }
 
     private static <T> Result<T> notYet(String why) {
-        return new Result.Refused<>(Refusal.of(Reason.CHANGE_REFUSED, "nothing was given up, because " + why + "; mend that, and try again"));
+        return new Result.Refused<>(Refusal.of(
+                Reason.CHANGE_REFUSED, "nothing was given up, because " + why + "; mend that, and try again"));
     }
 
     /** Call it at intervals. It asks until the registry here lists the topics. */

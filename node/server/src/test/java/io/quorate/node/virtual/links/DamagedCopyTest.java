@@ -14,7 +14,6 @@ import io.quorate.logstore.LostStateException;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.LostRecords;
-import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSettings;
@@ -33,6 +32,7 @@ import io.quorate.node.virtual.StoredFrame;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.log.EntryType;
+import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkedTopic.State;
 import io.quorate.v1.PromoteLinkResponse;
 import java.nio.file.Path;
@@ -244,6 +244,18 @@ class DamagedCopyTest {
         assertEquals(State.STATE_HALTED, stateOf(linked.describe(), ORDERS.topic()));
         linked.promote(request -> request.setForce(true));
         assertEquals(Map.of(0L, "a", 1L, "", 2L, "c"), linked.records(ORDERS.topic(), 0));
+    }
+
+    @Test
+    @DisplayName("names no lag as a copy while it has no leader")
+    void lagOfQuarantinedCopy() {
+        rotCopy(1);
+        linked.source.isDown = false;
+        cluster.run(5_000);
+
+        LinkDescription link = linked.awaitTrouble("has not reported");
+
+        assertEquals(-1, link.getTopics(0).getPartitions(0).getSourceNextOffset());
     }
 
     @Test
