@@ -39,6 +39,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
@@ -237,6 +238,21 @@ class LinkSwitchTest {
 
         assertSays("the source stays fenced", declined.err());
         assertEquals(List.of("4=uncopied"), saved());
+    }
+
+    @Test
+    @DisplayName("reverse leaves an earlier file of saved records as it is, if that has other contents")
+    void savesAgain() throws IOException {
+        ok(west, "link promote dr --force");
+        append(east, "uncopied");
+        at(west).typed("y\nn\n").run("link", "reverse", "dr", "--source-bootstrap", east);
+        try (Stream<Path> files = Files.list(directory.resolve("quorate-uncopied/orders"))) {
+            Files.writeString(files.findFirst().orElseThrow(), "{\"offset\":0,\"value\":\"earlier\"}\n");
+        }
+
+        ok(west, "link reverse dr --source-bootstrap " + east);
+
+        assertEquals(Set.of("0=earlier", "1=uncopied"), Set.copyOf(saved()));
     }
 
     private void appendLost(String address) {

@@ -269,7 +269,7 @@ final class CopyBack {
                                 RecordHash.MAX_KEPT,
                                 offset -> differences.add(
                                         partition + "@" + offset
-                                                + ": the source keeps this value, but its key is gone here; delete the key there"))
+                                                + ": the source keeps this value, but its key is gone here; delete the key there, unless an accepted loss has taken it"))
                         .find();
             }
         }

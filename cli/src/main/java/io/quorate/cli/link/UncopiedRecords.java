@@ -43,14 +43,15 @@ record UncopiedRecords(QuorateClient source, QuorateClient copy, Path directory,
     }
 
     /**
-     * The file is on the disk when this returns. A later reversal finds other offsets, and so writes another file.
+     * The file is on the disk when this returns. It replaces no file with other contents.
      *
      * @param stays whether the source keeps the topic. If not, each partition is saved whole unless its history is known to be equal
      */
     Saved save(Uncopied topic, boolean stays) throws IOException {
         long ends = topic.partitions().stream().mapToLong(Range::nextOffset).sum();
         Path folder = Files.createDirectories(directory.resolve(topic.name()));
-        Path file = folder.resolve(topic.groupId() + "-" + ends + ".jsonl");
+        String name = topic.groupId() + "-" + ends;
+        Path file = folder.resolve(name + ".jsonl");
         Path unfinished = Files.createTempFile(folder, "unfinished", "");
         long records = 0;
         try {
@@ -71,6 +72,10 @@ record UncopiedRecords(QuorateClient source, QuorateClient copy, Path directory,
                 channel.force(true);
             }
             if (records > 0) {
+                // An earlier save may have records that the source has lost since.
+                for (int number = 2; Files.exists(file) && Files.mismatch(file, unfinished) >= 0; number++) {
+                    file = folder.resolve(name + "-" + number + ".jsonl");
+                }
                 Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
                 for (Path parent : List.of(folder, directory, directory.resolve(".."))) {
                     try (FileChannel entries = FileChannel.open(parent)) {

@@ -38,6 +38,8 @@ final class CopyChecker {
     /** Rises with each recovery or restore, which ends the promises of earlier answers. */
     private int breaks;
 
+    private int losses;
+
     /** The names of the partitions in which empty records may replace damaged ones. */
     private final Set<String> damaged = new TreeSet<>();
 
@@ -66,6 +68,14 @@ final class CopyChecker {
         breaks++;
         seen.clear();
         applicationUntilMillis = 0;
+    }
+
+    /** The operator asks to give up records. That ends the promises of earlier answers for this topic. */
+    void onLoss(TopicPartition partition) {
+        damaged.add(partition.toString());
+        losses++;
+        seen.remove(partition.groupId());
+        applicationUntilMillis = Processor.TOPICS.contains(partition.topic()) ? 0 : applicationUntilMillis;
     }
 
     /** The operator deletes a topic of the application. That takes the group's offset or its outputs, until the new copy has them. */
@@ -117,7 +127,7 @@ final class CopyChecker {
     /** The group id keeps the read from a topic that is copied anew. */
     private void read(SourceLog source, long untilMillis) {
         TopicPartition name = source.partition;
-        int breaksBefore = breaks;
+        int changesBefore = breaks + losses;
         region.cluster
                 .registry()
                 .flatMap(registry -> registry.topic(name.topic()))
@@ -126,7 +136,7 @@ final class CopyChecker {
                 .ifPresent(groupId ->
                         region.ask(ReadLog.of(new TopicPartition(name.topic(), name.partition(), groupId)), result -> {
                             reading.remove(name);
-                            if (result instanceof Result.Ok<ReadLog> copy && breaks == breaksBefore) {
+                            if (result instanceof Result.Ok<ReadLog> copy && breaks + losses == changesBefore) {
                                 Set<SourceLog.Written> held = compare(source, copy.value());
                                 requireCopied(source, held, untilMillis, Invariant.COPIED_UNTIL_IS_TRUE);
                             }
@@ -192,8 +202,8 @@ final class CopyChecker {
     }
 
     /** Such a record does not count as copied, so the link must promise nothing for it. */
-    private boolean isMarker(TopicPartition partition, @Nullable Row row) {
-        return row != null && row.key().isEmpty() && damaged.contains(partition.toString());
+    boolean isMarker(TopicPartition partition, @Nullable Row row) {
+        return row != null && row.isMarker() && damaged.contains(partition.toString());
     }
 
     /** A restore of the cluster drops a base that has only holes, so the log then begins at its floor. */
@@ -231,6 +241,50 @@ final class CopyChecker {
                     record,
                     untilMillis - NodeClock.START_MILLIS);
         }
+    }
+
+    /** The link has said that the copy equals its source as that was at this time or later. */
+    void checkExact(SourceLog source, Set<SourceLog.Written> held, long decidedMillis) {
+        requireCopied(source, held, decidedMillis, Invariant.PROMOTION_LOSES_NOTHING);
+        if (source.changedMillis() >= decidedMillis || source.isRebuilt()) {
+            return;
+        }
+        held.forEach(record -> Violation.require(
+                !record.isLost(),
+                Invariant.CHANGED_HISTORY_HALTS,
+                "%s is promoted as equal, but its source has lost %s",
+                source.partition,
+                record));
+        if (source.isCompacted && source.written.stream().allMatch(record -> record.entry.millis < decidedMillis)) {
+            Map<String, String> here = Row.tableOf(
+                    held.stream().map(record -> Row.of(record.entry)).toList());
+            Map<String, String> there =
+                    Row.tableOf(source.log().committed().stream().map(Row::of).toList());
+            here.keySet().removeIf(source::isCleanedByLostRecord);
+            Violation.require(
+                    here.equals(there),
+                    Invariant.COPY_EQUALS_SOURCE,
+                    "%s is promoted with the values %s, but its source has %s",
+                    source.partition,
+                    here,
+                    there);
+        }
+    }
+
+    /** The archive may still have a record that the copy has lost. */
+    void compareRestored(SourceLog source, ReadLog copy, ReadLog restored) {
+        compare(source, restored);
+        copy.rows()
+                .tailMap(source.highestStart())
+                .forEach((offset, row) -> Violation.require(
+                        source.isCompacted
+                                || isMarker(source.partition, row)
+                                || row.equals(restored.rows().get(offset)),
+                        Invariant.COPY_EQUALS_SOURCE,
+                        "the restored %s lacks %s at offset %d",
+                        source.partition,
+                        row,
+                        offset));
     }
 
     /** Reads the group's offset, and then the ends of its input and its output. */

@@ -25,6 +25,7 @@ final class InputQueue {
 
     private final Region region;
     private final Set<String> delivered = new TreeSet<>();
+    private final Set<Long> offsets = new TreeSet<>();
     private final List<String> receipts = new ArrayList<>();
 
     InputQueue(Region region) {
@@ -73,17 +74,21 @@ final class InputQueue {
     private void onReceived(QueueApi.Received received) {
         for (QueueRecord record : received.records()) {
             delivered.add(record.getValue().toStringUtf8());
+            offsets.add(record.getOffset());
             receipts.add(record.getReceipt());
         }
     }
 
-    /** The queue may repeat work, but it must deliver each record that the topic has. */
+    /** The queue may repeat work, but it must deliver each record that the topic has. It may have delivered a lost one before the loss. */
     void finish() {
         ReadLog log = region.await("the input", ReadLog.of(Processor.INPUT));
-        List<Row> left = new ArrayList<>(log.rows().values());
+        Map<Long, Row> left = new TreeMap<>(log.rows());
         region.await(() -> "the queue to deliver " + left, () -> {
             step();
-            left.removeIf(row -> delivered.contains(row.value()));
+            left.entrySet()
+                    .removeIf(row -> row.getValue().isMarker()
+                            ? offsets.contains(row.getKey())
+                            : delivered.contains(row.getValue().value()));
             return left.isEmpty();
         });
         region.metIf(

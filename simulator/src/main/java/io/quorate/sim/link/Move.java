@@ -75,6 +75,9 @@ final class Move {
     /** When the cluster went back to an earlier state; 0 if it has not. */
     private long breakMillis;
 
+    /** By topic: when the operator last asked to accept a loss. */
+    private final Map<String, Long> lossMillis = new TreeMap<>();
+
     private int values;
 
     Move(Region region) {
@@ -128,15 +131,11 @@ final class Move {
 
     private void meetDisaster() {
         if (disasters.mayStrike(this::work)) {
-            onBreak();
+            breakMillis = cluster.wallMillis();
+            checker.onBreak(disasters.damaged);
+            acknowledged.clear();
         }
         region.faults.end();
-    }
-
-    private void onBreak() {
-        breakMillis = cluster.wallMillis();
-        checker.onBreak(disasters.damaged);
-        acknowledged.clear();
     }
 
     /** The operator accepts the loss, or deletes the topic for a new copy. Returns whether no replica is quarantined. */
@@ -155,7 +154,8 @@ final class Move {
             copyAnew(topic, rot.partition().groupId());
         } else {
             disasters.damaged.add(rot.partition().toString());
-            onBreak();
+            checker.onLoss(rot.partition());
+            lossMillis.put(topic, cluster.wallMillis());
             rot.acceptLoss(
                     cluster.any(quarantined),
                     result -> region.metIf(isCopied && result instanceof Result.Ok, RareState.COPY_ACCEPTED_LOSS));
@@ -411,7 +411,7 @@ final class Move {
             processor.finish();
             boolean mayBeTorn = Processor.TOPICS.stream()
                     .flatMap(topic -> table.topic(topic).stream())
-                    .anyMatch(topic -> mayBeFromBeforeBreak(topic) || isPromotedWithDamage(topic));
+                    .anyMatch(topic -> mayBeFromBeforeBreak(topic) || isDamaged(topic));
             // Kafka's application may start again after the decision, and the link copies until the release.
             boolean hasLateOutputs = table.topic(Processor.OUTPUT.topic())
                     .filter(topic -> topic.getRecordsEnds(0) > topic.getEndOffsets(0))
@@ -458,20 +458,7 @@ final class Move {
             TopicPartition restored = new TopicPartition(disasters.restoreTopic(name.topic()), name.partition());
             region.await("an append to " + restored, appending(restored, newRow()));
             ReadLog log = region.await("a read of " + restored, ReadLog.of(restored));
-            checker.compare(source, log);
-            Violation.require(
-                    source.isCompacted
-                            || log.rows()
-                                    .entrySet()
-                                    .containsAll(before.value()
-                                            .rows()
-                                            .tailMap(source.highestStart())
-                                            .entrySet()),
-                    Invariant.COPY_EQUALS_SOURCE,
-                    "%s has %s, but the copy had %s",
-                    restored,
-                    log.rows(),
-                    before.value().rows());
+            checker.compareRestored(source, before.value(), log);
         }
     }
 
@@ -490,8 +477,10 @@ final class Move {
         return topic.getCompleteMs() < breakMillis || (topic.getMayDiffer() && firstPromotionMillis < breakMillis);
     }
 
-    private boolean isPromotedWithDamage(StoredLinkedTopic topic) {
-        return topic.getMayDiffer() && disasters.damaged.contains(new TopicPartition(topic.getTopic(), 0).toString());
+    /** A loss before the promotion must show in it. */
+    private boolean isDamaged(StoredLinkedTopic topic) {
+        return topic.getCompleteMs() < lossMillis.getOrDefault(topic.getTopic(), 0L)
+                || (topic.getMayDiffer() && disasters.damaged.contains(topic.getTopic() + "/0"));
     }
 
     private void checkPromoted(StoredLinkedTopic topic) {
@@ -500,7 +489,8 @@ final class Move {
                 .filter(attempt -> attempt.answeredMillis() < topic.getCompleteMs())
                 .mapToLong(Attempt::sentMillis)
                 .reduce(firstPromotionMillis, Math::max);
-        boolean isExact = !topic.getForced() && !topic.getMayDiffer() && !mayBeFromBeforeBreak(topic);
+        boolean isExact =
+                !topic.getForced() && !topic.getMayDiffer() && !mayBeFromBeforeBreak(topic) && !isDamaged(topic);
         for (SourceLog source : kafka.logsOf(topic.getTopic())) {
             int number = source.partition.partition();
             if (number >= topic.getEndOffsetsCount()) {
@@ -526,7 +516,7 @@ final class Move {
                     source.partition,
                     record));
             if (isExact) {
-                checkExact(source, held, decidedMillis);
+                checker.checkExact(source, held, decidedMillis);
             }
             region.metIf(
                     topic.getForced()
@@ -562,39 +552,14 @@ final class Move {
         acknowledged
                 .getOrDefault(source.partition, Map.of())
                 .forEach((offset, row) -> Violation.require(
-                        row.equals(copy.rows().get(offset)) || deletedHere.contains(topic.getTopic()),
+                        row.equals(copy.rows().get(offset))
+                                || deletedHere.contains(topic.getTopic())
+                                || checker.isMarker(
+                                        source.partition, copy.rows().get(offset)),
                         Invariant.PROMOTION_LOSES_NOTHING,
                         "%s has lost its own record %s at offset %d",
                         source.partition,
                         row,
                         offset));
-    }
-
-    /** The link has said that the copy equals its source as that was at this time or later. */
-    private void checkExact(SourceLog source, Set<SourceLog.Written> held, long decidedMillis) {
-        checker.requireCopied(source, held, decidedMillis, Invariant.PROMOTION_LOSES_NOTHING);
-        if (source.changedMillis() >= decidedMillis || source.isRebuilt()) {
-            return;
-        }
-        held.forEach(record -> Violation.require(
-                !record.isLost(),
-                Invariant.CHANGED_HISTORY_HALTS,
-                "%s is promoted as equal, but its source has lost %s",
-                source.partition,
-                record));
-        if (source.isCompacted && source.written.stream().allMatch(record -> record.entry.millis < decidedMillis)) {
-            Map<String, String> here = Row.tableOf(
-                    held.stream().map(record -> Row.of(record.entry)).toList());
-            Map<String, String> there =
-                    Row.tableOf(source.log().committed().stream().map(Row::of).toList());
-            here.keySet().removeIf(source::isCleanedByLostRecord);
-            Violation.require(
-                    here.equals(there),
-                    Invariant.COPY_EQUALS_SOURCE,
-                    "%s is promoted with the values %s, but its source has %s",
-                    source.partition,
-                    here,
-                    there);
-        }
     }
 }

@@ -173,7 +173,7 @@ final class Processor {
         Map<String, Integer> counts = new TreeMap<>();
         for (Row output : region.await("the output", ReadLog.of(OUTPUT)).rows().values()) {
             String name = output.name();
-            if (!name.isEmpty()) {
+            if (!output.isMarker()) {
                 counts.merge(name.substring(name.indexOf(OF) + OF.length()), 1, Integer::sum);
             }
         }

@@ -34,17 +34,17 @@ record Rot(Region region, TopicPartition partition) {
         return !hit.isEmpty();
     }
 
-    /** Hits this record on all nodes. Does nothing, and returns false, unless each has it in a sealed segment. */
-    boolean strike(Row row) {
+    /** Hits this record on all nodes, and accepts its loss. Does nothing unless each has it in a sealed segment. */
+    void lose(Row row) {
         List<Runnable> flips = region.cluster.nodes.stream()
                 .flatMap(node -> flipOf(node.disk(), row).stream())
                 .toList();
-        if (flips.size() < region.cluster.nodes.size()) {
-            return false;
+        if (flips.size() == region.cluster.nodes.size()) {
+            region.note("! " + row + " of " + partition + " rots everywhere");
+            flips.forEach(Runnable::run);
+            region.faults.end();
+            giveUp();
         }
-        region.note("! " + row + " of " + partition + " rots everywhere");
-        flips.forEach(Runnable::run);
-        return true;
     }
 
     private Optional<Runnable> flipOf(SimulatedDisk disk, Row row) {
@@ -72,7 +72,7 @@ record Rot(Region region, TopicPartition partition) {
     }
 
     /** Accepts the loss, while faults hit the registry, until the partition is read again. A journal may have mended it instead. */
-    void giveUp() {
+    private void giveUp() {
         UncheckedCluster cluster = region.cluster;
         // A node would otherwise serve the record from its memory.
         region.faults.restartAll();
@@ -93,6 +93,9 @@ record Rot(Region region, TopicPartition partition) {
 
     void acceptLoss(UncheckedNode at, Consumer<Result<LostRecords>> answer) {
         region.note("> accept the loss in " + partition + " at n" + at.id());
-        region.ask(List.of(at), (node, done) -> node.acceptLoss(partition, Set.of(), done), answer);
+        region.<LostRecords>ask(List.of(at), (node, done) -> node.acceptLoss(partition, Set.of(), done), result -> {
+            region.note("  " + result);
+            answer.accept(result);
+        });
     }
 }

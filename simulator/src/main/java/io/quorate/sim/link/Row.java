@@ -52,6 +52,11 @@ record Row(long millis, String key, String value) {
         return table;
     }
 
+    /** Whether it replaces a lost record. All others have a key. */
+    boolean isMarker() {
+        return key.isEmpty();
+    }
+
     String name() {
         int end = value.indexOf(PADDING);
         return end < 0 ? value : value.substring(0, end);

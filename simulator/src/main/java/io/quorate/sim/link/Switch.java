@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.link;
 
+import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal.Reason;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Two clusters, of which the second begins as the standby of the first. Producers and an application try both all the time. The
@@ -56,6 +58,9 @@ final class Switch {
     private boolean isCut;
 
     private boolean isCalm;
+
+    /** A loss at the first cluster that waits for its fence. */
+    private Optional<Runnable> loss = Optional.empty();
 
     /** Whether a promotion was forced while the link promised nothing for the application. */
     private boolean mayLackOutputs;
@@ -145,7 +150,7 @@ final class Switch {
     long run() {
         found();
         if (cluster.mayRot && processors.isEmpty()) {
-            loseCopiedRecord(regions.get(0));
+            chooseCopiedRecord(regions.get(0));
         }
         for (int left = 2 + cluster.prng.nextInt(3); left > 0; left--) {
             work(cluster.prng.nextInt(1_500));
@@ -188,21 +193,39 @@ final class Switch {
         second.await("its topics", Region.description(), this::hasAllTopics);
     }
 
-    /** The source gives up a record that the standby has. No check excuses that, since a reversal must bring it back or save it. */
-    private void loseCopiedRecord(Region source) {
+    private void chooseCopiedRecord(Region source) {
         isCalm = true;
         work(2_000);
         long nowMillis = cluster.wallMillis();
         source.await("an append", appending(source, Processor.INPUT));
         otherThan(source).await("the copy", Region.description(), link -> isCopied(link, partitions, nowMillis));
+        isCalm = false;
         ReadLog log = source.await("a read", ReadLog.of(Processor.INPUT));
         Rot rot = new Rot(
                 source,
                 new TopicPartition(Processor.INPUT.topic(), 0, log.marks().groupId()));
-        if (log.rows().size() > 2 && rot.strike(log.rows().firstEntry().getValue())) {
-            rot.giveUp();
+        if (log.rows().size() > 2) {
+            loss = Optional.of(() -> rot.lose(log.rows().firstEntry().getValue()));
         }
+        if (cluster.oneIn(2)) {
+            loseCopiedRecord();
+        }
+    }
+
+    /** The source gives up a record that the standby has. No check excuses that, since a reversal must bring it back or save it. */
+    private void loseCopiedRecord() {
+        // Otherwise the source might follow before its loss, and halt.
+        reversals.forEach(ReverseCommand::interrupt);
+        isCalm = true;
+        loss.ifPresent(Runnable::run);
+        loss = Optional.empty();
         isCalm = false;
+    }
+
+    private static boolean hasLink(Region region, Predicate<StoredLink> condition) {
+        return region.cluster.registry().stream()
+                .flatMap(registry -> registry.links().all().stream())
+                .anyMatch(condition);
     }
 
     private Region.Request<CreateLinkResponse> creation(boolean isDryRun) {
@@ -217,6 +240,12 @@ final class Switch {
     private void work(int millis) {
         for (int left = millis; left > 0; left -= Region.STEP_MILLIS) {
             regions.forEach(each -> partitions.forEach(partition -> checker.notePromotion(each, partition)));
+            if (loss.isPresent()
+                    && finishedReversals == 0
+                    && hasLink(regions.get(0), StoredLink::getFenced)
+                    && hasLink(regions.get(1), link -> !link.getPromoted() && !link.getFenced())) {
+                loseCopiedRecord();
+            }
             Region region = cluster.any(regions);
             if (cluster.oneIn(60)) {
                 quietUntilMillis = cluster.time.nowMillis() + cluster.prng.nextInt(2_500);

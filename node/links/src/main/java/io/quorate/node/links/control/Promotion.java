@@ -209,8 +209,10 @@ final class Promotion {
             obstacles.add(Tombstones.warning(topic) + IF_ACCEPTED);
         }
         StoredLinkedTopic.Builder promoted = checked.toBuilder();
+        boolean mayDiffer = copies.isHalted(topic);
         for (Copies.Copy copy : own) {
             Optional<Ends> ends = second.knownEnds(copy.partition()).filter(any -> !isGone);
+            mayDiffer |= isAheadOfFence(copy, ends);
             whyNotStill(copy, isGone, first, second)
                     .filter(any -> !request.getBeforeFence())
                     .or(() -> whyNotEqual(copy, second, ends))
@@ -223,7 +225,7 @@ final class Promotion {
         return decided(
                 promoted.setCopiedUntilMs(
                         isComplete ? second.startMillis() : leader.status().copiedUntil(topic)),
-                copies.isHalted(topic));
+                mayDiffer);
     }
 
     /** The source may have got a topic since its fence. It would go on to take writes in that one. */
@@ -258,6 +260,10 @@ final class Promotion {
         if (copy.isHalted()) {
             return copy.trouble().filter(any -> !request.getAcceptDifferences());
         }
+        if (isAheadOfFence(copy, ends)) {
+            return Optional.of("the copy reaches beyond the end of the fenced source" + IF_ACCEPTED)
+                    .filter(any -> !request.getAcceptDifferences());
+        }
         if (!request.getBeforeFence()
                 && ends.filter(known -> copy.hasReached(source, known.highWatermark())
                                 && copy.nextOffset() == known.highWatermark())
@@ -271,6 +277,13 @@ final class Promotion {
         return copy.report()
                 .filter(report -> report.missedOffsets() > 0 && !request.getAcceptDifferences())
                 .map(report -> LinkStatus.MISSED + "; --accept-differences accepts that");
+    }
+
+    /** An accepted loss on either side can cause that. A fenced source refuses such a fetch, so the leader here does not halt. */
+    private boolean isAheadOfFence(Copies.Copy copy, Optional<Ends> ends) {
+        return request.hasFence()
+                && ends.filter(known -> known.highWatermark() < copy.nextOffset())
+                        .isPresent();
     }
 
     private void checkGroups(List<StoredLinkedTopic> open, SourceState first, SourceState second) {

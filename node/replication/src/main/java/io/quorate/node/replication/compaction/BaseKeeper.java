@@ -5,8 +5,6 @@ import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus;
 import io.quorate.node.api.CompactionStatus.Obstacle;
-import io.quorate.node.api.LostRecords;
-import io.quorate.node.api.Result;
 import io.quorate.node.api.TierStatus;
 import io.quorate.node.api.Tiering;
 import io.quorate.node.api.TopicSettings;
@@ -19,6 +17,7 @@ import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.replication.replica.ReplicaPeers;
@@ -411,8 +410,8 @@ public final class BaseKeeper {
     }
 
     /** Gives up the part of the base that no member has intact. */
-    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        loss.accept(gone, answer);
+    public void acceptLoss(LossRequest request) {
+        loss.accept(request);
     }
 
     private void serve(NodeId peer, PeerMessage.BaseRequest request) {

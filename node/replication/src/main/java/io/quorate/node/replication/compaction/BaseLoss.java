@@ -17,6 +17,7 @@ import io.quorate.node.replication.base.StepName;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.LossMarker;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
@@ -43,8 +44,6 @@ final class BaseLoss {
 
     private static final String WITHOUT_ARCHIVE = "; if it is gone for good, start the nodes without archive.url";
 
-    private record Request(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {}
-
     private record Salvaged(Manifest manifest, LostRecords lost) {}
 
     private final Replica replica;
@@ -55,7 +54,7 @@ final class BaseLoss {
     private final StandInCheck check;
 
     /** It waits until no copy uses the files. */
-    private @Nullable Request waiting;
+    private @Nullable LossRequest waiting;
 
     /** The file at which the last repair has failed, and the nodes that have answered that they lack its piece too. */
     private String lackingFile = "";
@@ -106,10 +105,9 @@ final class BaseLoss {
         lackedBy = answered;
     }
 
-    /** @param gone the nodes that will never answer */
-    void accept(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+    void accept(LossRequest request) {
         refuseWaiting("another request has taken its place");
-        waiting = new Request(gone, answer);
+        waiting = request;
         housekeep();
     }
 
@@ -125,7 +123,7 @@ final class BaseLoss {
     }
 
     private void refuseWaiting(String why) {
-        Request request = waiting;
+        LossRequest request = waiting;
         waiting = null;
         if (request != null) {
             request.answer().accept(refusal(why));
@@ -142,14 +140,16 @@ final class BaseLoss {
             remains = Optional.empty();
             check.reset();
         }
-        Request request = waiting;
+        LossRequest request = waiting;
         if (request == null || (local.isInUse() && !local.isFree())) {
             return;
         }
         gone = request.gone();
-        Optional<String> objection = objection();
+        Optional<String> objection = request.refusal().map(Refusal::message).or(this::objection);
         if (objection.isPresent()) {
             refuseWaiting(objection.get());
+        } else if (!request.isNoted()) {
+            request.note(this::housekeep);
         } else {
             waiting = null;
             giveUp(request.answer());

@@ -4,10 +4,8 @@ package io.quorate.node.replication.hosting;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus;
-import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
 import io.quorate.node.api.TierStatus;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.base.HeldBase;
@@ -19,14 +17,13 @@ import io.quorate.node.replication.delivery.PartitionQueues;
 import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
 import java.util.Collection;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Hosts the replica of a partition with records, its queues, and the keeper of its base. */
@@ -148,21 +145,12 @@ final class HostedPartition implements HostedReplica {
     }
 
     @Override
-    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        if (hasDamagedBase()) {
-            keeper().acceptLoss(gone, answer);
+    public void acceptLoss(LossRequest request) {
+        if (replica().isRunning() && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()))) {
+            keeper().acceptLoss(request);
         } else {
-            replica().health().acceptLoss(gone, answer);
+            replica().health().acceptLoss(request);
         }
-    }
-
-    @Override
-    public boolean mayGiveUpRecords() {
-        return !replica().isRunning() || hasDamagedBase();
-    }
-
-    private boolean hasDamagedBase() {
-        return replica().isRunning() && (!replica().base().isWhole() || (keeper != null && keeper.hasLostPacks()));
     }
 
     @Override

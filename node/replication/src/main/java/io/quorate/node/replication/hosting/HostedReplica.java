@@ -3,14 +3,13 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.CompactionStatus;
-import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.api.Result;
 import io.quorate.node.api.TierStatus;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.PeerMessage;
@@ -18,8 +17,6 @@ import io.quorate.raft.RaftCore;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.message.Message;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** A replica as {@link LocalReplicas} drives it, whether its log holds records or the commands of a coordinator. */
@@ -49,13 +46,8 @@ public interface HostedReplica extends ArchivedReplica {
     }
 
     /** See {@link Replica#acceptLoss}. */
-    default void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        replica().health().acceptLoss(gone, answer);
-    }
-
-    /** Whether {@link #acceptLoss} could now replace records by empty ones. */
-    default boolean mayGiveUpRecords() {
-        return false;
+    default void acceptLoss(LossRequest request) {
+        replica().health().acceptLoss(request);
     }
 
     /** Empty unless the replica stores records, and has a transaction open. */

@@ -29,6 +29,7 @@ import io.quorate.node.replication.queue.Delivery;
 import io.quorate.node.replication.queue.LockRequest;
 import io.quorate.node.replication.queue.QueueFigures;
 import io.quorate.node.replication.queue.Settlement;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.node.replication.transaction.TransactionEnd;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
@@ -110,13 +111,9 @@ public record LocalPartitions(LocalReplicas replicas, LatestValues values) imple
     @Override
     public void acceptLoss(GroupName name, Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
         replicas.find(name).orRefuse(answer, hosted -> {
-            if (hosted.mayGiveUpRecords()) {
-                // The replica may have been replaced meanwhile.
-                replicas.factory().prepareLoss(name, prepared -> prepared.flatMap(any -> replicas.find(name))
-                        .orRefuse(answer, current -> current.acceptLoss(gone, answer)));
-            } else {
-                hosted.acceptLoss(gone, answer);
-            }
+            Consumer<Consumer<Result<?>>> noting = then -> replicas.factory()
+                    .noteLoss(name, noted -> hosted.replica().context().loop().execute(() -> then.accept(noted)));
+            hosted.acceptLoss(new LossRequest(gone, noting, answer));
         });
     }
 

@@ -88,7 +88,7 @@ public final class ReplicaFactory {
         queues.setSender(listener);
     }
 
-    /** Each attempt to give up the records of a damaged partition waits for this step, which may refuse it. */
+    /** Each accepted loss waits for this step, which may refuse it. */
     public void beforeEachLoss(BiConsumer<GroupName, Consumer<Result<?>>> step) {
         beforeLoss = step;
     }
@@ -97,7 +97,7 @@ public final class ReplicaFactory {
         return lossNotes;
     }
 
-    void prepareLoss(GroupName partition, Consumer<Result<?>> then) {
+    void noteLoss(GroupName partition, Consumer<Result<?>> then) {
         beforeLoss.accept(partition, then);
     }
 

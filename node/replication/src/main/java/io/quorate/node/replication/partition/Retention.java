@@ -96,14 +96,16 @@ public record Retention(long millis, long bytes) {
     /**
      * The latest possible append time of each segment's newest record. A timestamp from the future comes from a wrong
      * clock, and would keep its segment too long. Such a segment gets the time of the next one, which was written
-     * later.
+     * later. So does a segment whose records have lost their timestamps with their headers.
      */
     public static long[] newestMillis(List<SegmentInfo> segments, long earliestMillis) {
         long[] newest = new long[segments.size()];
         long behind = Long.MAX_VALUE;
         for (int at = segments.size() - 1; at >= 0; at--) {
             long stamped = segments.get(at).maxTimestampMillis();
-            newest[at] = stamped > earliestMillis + ClusterClock.FUTURE_MILLIS ? behind : stamped;
+            boolean isUndated = stamped == 0
+                    && segments.get(at).nextOffset() > segments.get(at).baseOffset();
+            newest[at] = isUndated || stamped > earliestMillis + ClusterClock.FUTURE_MILLIS ? behind : stamped;
             // Entries that Raft adds itself have no timestamp.
             behind = newest[at] > 0 ? newest[at] : behind;
         }

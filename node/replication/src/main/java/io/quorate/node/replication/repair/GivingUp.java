@@ -7,11 +7,11 @@ import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.group.ReplicaObserver;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.raft.log.NodeId;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,12 +21,7 @@ import org.slf4j.LoggerFactory;
 final class GivingUp {
     private static final Logger LOG = LoggerFactory.getLogger(GivingUp.class);
 
-    private record Request(
-            Damage damage,
-            Set<Integer> gone,
-            Consumer<Result<LostRecords>> answer,
-            Runnable then,
-            Consumer<StorageException> onFault) {}
+    private record Request(Damage damage, LossRequest asked, Runnable then, Consumer<StorageException> onFault) {}
 
     private final NodeId self;
     private final DamagedLog log;
@@ -54,13 +49,9 @@ final class GivingUp {
     }
 
     /** @param then runs after the answer, also after a refusal, unless the disk fails or the repair stops */
-    void start(
-            Set<Integer> gone,
-            Consumer<Result<LostRecords>> answer,
-            Runnable then,
-            Consumer<StorageException> onFault) {
+    void start(LossRequest asked, Runnable then, Consumer<StorageException> onFault) {
         Damage damage = log.store().damage().orElseThrow();
-        Request request = new Request(damage, gone, answer, then, onFault);
+        Request request = new Request(damage, asked, then, onFault);
         waiting = request;
         search.start(
                 damage.firstIndex(),
@@ -72,28 +63,38 @@ final class GivingUp {
     void stop() {
         search.cancel();
         if (waiting != null) {
-            waiting.answer().accept(new Result.Refused<>(loss.interruptedByStop()));
+            waiting.asked().answer().accept(new Result.Refused<>(loss.interruptedByStop()));
             waiting = null;
         }
     }
 
     private void refuse(Request request, Refusal refusal) {
         waiting = null;
-        request.answer().accept(new Result.Refused<>(refusal));
+        request.asked().answer().accept(new Result.Refused<>(refusal));
         request.then().run();
     }
 
     private void change(Request request, Map<Long, LogEntry> copies) {
         // A peer's request may have found earlier damage meanwhile, and the replies may have changed the order.
         Optional<Refusal> objection = log.store().damage().equals(Optional.of(request.damage()))
-                ? loss.objection(request.gone())
+                ? request.asked()
+                        .refusal()
+                        .or(() -> loss.objection(request.asked().gone()))
                 : Optional.of(loss.notYet("more damage was found; try again in a few seconds"));
         if (objection.isPresent()) {
             refuse(request, objection.get());
             return;
         }
+        if (!request.asked().isNoted()) {
+            request.asked().note(() -> {
+                if (waiting != null) {
+                    tasks.whenIdle(() -> change(request, copies));
+                }
+            });
+            return;
+        }
         waiting = null;
-        Consumer<Result<LostRecords>> answer = request.answer();
+        Consumer<Result<LostRecords>> answer = request.asked().answer();
         tasks.run(
                 loss.givingUp(request.damage(), copies),
                 result -> {

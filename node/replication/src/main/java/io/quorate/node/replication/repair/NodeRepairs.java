@@ -2,9 +2,8 @@
 package io.quorate.node.replication.repair;
 
 import io.quorate.logstore.SegmentInfo;
-import io.quorate.node.api.LostRecords;
-import io.quorate.node.api.Result;
 import io.quorate.node.replication.group.LeaderLocator;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.node.replication.replica.RepairDesk;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -12,8 +11,6 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Assembles the {@link RepairDesk} of each replica. All replicas of a node share one queue and one scrub rate. */
@@ -109,8 +106,8 @@ public final class NodeRepairs implements RepairDesk.Maker {
         }
 
         @Override
-        public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-            quarantine.acceptLoss(gone, answer);
+        public void acceptLoss(LossRequest request) {
+            quarantine.acceptLoss(request);
         }
 
         @Override

@@ -4,19 +4,17 @@ package io.quorate.node.replication.repair;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
-import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 
 /**
  * Takes a damaged log through its repair. It waits until no thread uses the log, runs a {@link ReplicaRepair}, and
@@ -105,11 +103,9 @@ final class Quarantine {
         return repair.map(ReplicaRepair::progress);
     }
 
-    /** @param gone nodes that will never answer */
-    void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        repair.ifPresentOrElse(
-                running -> running.acceptLoss(gone, answer),
-                () -> answer.accept(new Result.Refused<>(Refusal.of(
+    void acceptLoss(LossRequest request) {
+        repair.ifPresentOrElse(running -> running.acceptLoss(request), () -> request.answer()
+                .accept(new Result.Refused<>(Refusal.of(
                         Refusal.Reason.CHANGE_REFUSED, replica.name() + ": the log on this node is not damaged"))));
     }
 

@@ -13,6 +13,7 @@ import io.quorate.node.replication.disk.GivenUpMarks;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.ReplicaObserver;
 import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.replica.LossRequest;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.PeerMessage;
@@ -425,10 +426,10 @@ final class ReplicaRepair {
     /**
      * Gives up the records that no replica has any more, at an operator's request. All peers must have been asked
      * first, because a peer that has not answered may have the records.
-     *
-     * @param gone nodes that will never answer
      */
-    void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+    void acceptLoss(LossRequest request) {
+        Set<Integer> gone = request.gone();
+        Consumer<Result<LostRecords>> answer = request.answer();
         Optional<Refusal> objection = whyNotYet(gone).map(loss::notYet).or(() -> loss.objection(gone));
         if (objection.isPresent()) {
             answer.accept(new Result.Refused<>(objection.get()));
@@ -438,7 +439,7 @@ final class ReplicaRepair {
         leaveQueue();
         forgetFetched();
         noPeerHasEntries = false;
-        loss.nextIntactPart().ifPresentOrElse(part -> askForIntact(part, answer), () -> giveUp(gone, answer));
+        loss.nextIntactPart().ifPresentOrElse(part -> askForIntact(part, answer), () -> giveUp(request));
     }
 
     private void askForIntact(LossAcceptance.IntactPart part, Consumer<Result<LostRecords>> answer) {
@@ -467,10 +468,10 @@ final class ReplicaRepair {
     }
 
     /** Takes no turn. A turn that came later would inspect a log that is in use again. */
-    private void giveUp(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
+    private void giveUp(LossRequest request) {
         phase = Phase.MENDING;
         progress = "gives up the records that no other replica has";
-        givingUp.start(gone, answer, this::onGivenUp, this::onFault);
+        givingUp.start(request, this::onGivenUp, this::onFault);
     }
 
     private void onGivenUp() {

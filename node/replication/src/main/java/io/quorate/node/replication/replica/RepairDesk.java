@@ -2,13 +2,9 @@
 package io.quorate.node.replication.replica;
 
 import io.quorate.logstore.SegmentInfo;
-import io.quorate.node.api.LostRecords;
-import io.quorate.node.api.Result;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
 
 /** Repairs the log of one replica, and helps the other replicas of the group to repair theirs. Event loop only. */
 public interface RepairDesk {
@@ -35,12 +31,8 @@ public interface RepairDesk {
     /** Describes the current step of the repair for operators; empty if there is no repair. */
     Optional<String> progress();
 
-    /**
-     * Gives up the records that are damaged on all replicas, at an operator's request.
-     *
-     * @param gone nodes that will never answer
-     */
-    void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer);
+    /** Gives up the records that are damaged on all replicas, at an operator's request. */
+    void acceptLoss(LossRequest request);
 
     /** Returns true if the message is for the repair of this replica. A reply to a finished repair is dropped. */
     boolean takes(NodeId from, PeerMessage.Repair message);

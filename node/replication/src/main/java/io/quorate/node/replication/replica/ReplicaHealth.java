@@ -6,8 +6,6 @@ import io.quorate.logstore.Damage;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
-import io.quorate.node.api.LostRecords;
-import io.quorate.node.api.Result;
 import io.quorate.node.replication.group.Contradiction;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.MemberId;
@@ -16,8 +14,6 @@ import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * Decides whether a replica runs. Damage puts it in quarantine until {@link RepairDesk} has repaired its log. A disk
@@ -201,8 +197,8 @@ public final class ReplicaHealth {
     }
 
     /** See {@link RepairDesk#acceptLoss}. */
-    public void acceptLoss(Set<Integer> gone, Consumer<Result<LostRecords>> answer) {
-        repairs.acceptLoss(gone, answer);
+    public void acceptLoss(LossRequest request) {
+        repairs.acceptLoss(request);
     }
 
     /** Handles a peer's message about the repair of its log or of this one. */

@@ -28,10 +28,13 @@ class RetentionTest {
     private static List<SegmentInfo> withAges(String hours) {
         List<SegmentInfo> segments = new ArrayList<>();
         String[] each = hours.split(" ");
+        long offset = 0;
         for (int i = 0; i < each.length; i++) {
-            long newest = each[i].equals("none") ? 0 : NOW - Long.parseLong(each[i]) * HOUR;
-            segments.add(new SegmentInfo(
-                    10L * i + 1, 10L * i + 10, 10L * i, 10L * i + 10, 1000, newest, i < each.length - 1, 0));
+            long newest = each[i].matches("none|lost") ? 0 : NOW - Long.parseLong(each[i]) * HOUR;
+            long next = offset + (each[i].equals("none") ? 0 : 10);
+            segments.add(
+                    new SegmentInfo(10L * i + 1, 10L * i + 10, offset, next, 1000, newest, i < each.length - 1, 0));
+            offset = next;
         }
         return segments;
     }
@@ -46,8 +49,11 @@ class RetentionTest {
         "9 -8760 -8760 7 1,    40",
         "9 7 -8760,            20",
         // entries that Raft adds itself have no timestamp, so they date no other segment
-        "9 none 3 1,           20",
-        "9 -8760 none 3 1,     10"
+        "9 none 7 3 1,         20",
+        "9 -8760 none 3 1,     10",
+        // the empty records that replace a whole segment have none either, and are as old as the next segment
+        "lost 3 1,             0",
+        "lost 7 1,             20"
     })
     @DisplayName("of six hours deletes the segments that are older")
     void byAge(String hours, long expected) {

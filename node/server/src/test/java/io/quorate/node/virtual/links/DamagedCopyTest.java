@@ -34,6 +34,7 @@ import io.quorate.node.virtual.VirtualNode;
 import io.quorate.raft.log.EntryType;
 import io.quorate.v1.LinkDescription;
 import io.quorate.v1.LinkedTopic.State;
+import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -227,8 +229,7 @@ class DamagedCopyTest {
 
         assertTrue(early.getObstaclesList().toString().contains("has not reached the end"), early::toString);
         assertEquals("late", linked.records(ORDERS.topic(), 0).get(4L));
-        assertTrue(linked.describe().getTopicsList().stream()
-                .anyMatch(topic -> topic.getName().equals(ORDERS.topic()) && topic.getMayDiffer()));
+        assertTrue(mayDiffer());
     }
 
     @ParameterizedTest(name = "nodes: {0}")
@@ -244,6 +245,30 @@ class DamagedCopyTest {
         assertEquals(State.STATE_HALTED, stateOf(linked.describe(), ORDERS.topic()));
         linked.promote(request -> request.setForce(true));
         assertEquals(Map.of(0L, "a", 1L, "", 2L, "c"), linked.records(ORDERS.topic(), 0));
+    }
+
+    @Test
+    @DisplayName("may leave a copy ahead of its fenced source, which is then promoted only as different")
+    void aheadOfFence() {
+        follow(new VirtualCluster(1));
+        copy(3, 1);
+        linked.source.deliverFetch = unanswered -> {};
+        cluster.run(1_000);
+        linked.source.log(ORDERS.topic(), 0).cutAt(1);
+        UnaryOperator<PromoteLinkRequest.Builder> fenced =
+                request -> request.addTopics(ORDERS.topic()).setFence(TwoRegions.fence(linked.describe()));
+
+        String obstacles =
+                linked.tryPromotion(fenced).value().getObstaclesList().toString();
+        linked.promote(request -> fenced.apply(request).setAcceptDifferences(true));
+
+        assertTrue(obstacles.contains("reaches beyond the end of the fenced source"), obstacles);
+        assertTrue(mayDiffer());
+    }
+
+    private boolean mayDiffer() {
+        return linked.describe().getTopicsList().stream()
+                .anyMatch(topic -> topic.getName().equals(ORDERS.topic()) && topic.getMayDiffer());
     }
 
     @Test
@@ -270,11 +295,15 @@ class DamagedCopyTest {
     }
 
     @Test
-    @DisplayName("is not noted after accept-loss for an intact partition")
+    @DisplayName("is not noted if accept-loss is refused, because an absent node has the records")
     void acceptNothing() {
-        VirtualNode node = startWithRecords(3, 1);
+        VirtualNode node = startWithRecords(3, 3);
+        VirtualNode absent = cluster.follower(ORDERS);
+        absent.kill();
+        rotSecondRecord(cluster.running());
 
         assertTrue(accept(node).isRefused());
+        absent.start();
         cluster.run(3_000);
 
         assertFalse(isNoted());
@@ -337,6 +366,7 @@ class DamagedCopyTest {
 
         String refusal = accept(node).refusal().message();
         node.disk().heal();
+        cluster.run(3_000);
 
         assertTrue(refusal.startsWith("nothing was given up"), refusal);
         assertEquals(new LostRecords(1, 2), accept(node).value());
@@ -366,8 +396,7 @@ class DamagedCopyTest {
         nodes.forEach(
                 node -> StoredFrame.killAndList(node, EntryType.RECORDS).get(1).rot(false));
         nodes.forEach(VirtualNode::start);
-        cluster.awaitReady();
-        cluster.run(3_000);
+        cluster.run(5_000);
     }
 
     private void silenceRegistry() {
