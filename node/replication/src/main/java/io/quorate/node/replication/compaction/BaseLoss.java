@@ -145,7 +145,7 @@ final class BaseLoss {
             return;
         }
         gone = request.gone();
-        Optional<String> objection = request.refusal().map(Refusal::message).or(this::objection);
+        Optional<String> objection = request.refusal().map(Refusal::message).or(() -> objection(request));
         if (objection.isPresent()) {
             refuseWaiting(objection.get());
         } else if (!request.isNoted()) {
@@ -156,7 +156,7 @@ final class BaseLoss {
         }
     }
 
-    private Optional<String> objection() {
+    private Optional<String> objection(LossRequest request) {
         HeldBase held = replica.base();
         if (held.isWhole()) {
             return lostInBucket().isEmpty() || !local.isInUse()
@@ -189,8 +189,13 @@ final class BaseLoss {
         if (node.archive.isPresent() && archived.isEmpty()) {
             return Optional.of("the archive has not answered, and may have the records" + WITHOUT_ARCHIVE);
         }
-        isFlawAccepted |=
-                archived.filter(base -> isFlawed(base) && exceedsRemains(base)).isPresent();
+        if (archived.filter(base -> isFlawed(base) && exceedsRemains(base)).isPresent()) {
+            // The repair may give up records from here on, even if this request is refused.
+            if (!request.isNoted()) {
+                return Optional.empty();
+            }
+            isFlawAccepted = true;
+        }
         String records = isFlawAccepted ? "a part of the records" : "the records";
         return mendedByArchive().map(mended -> check.fault()
                 .map(fault -> "the archive may have " + records + ", but cannot be read: " + fault + WITHOUT_ARCHIVE)

@@ -88,7 +88,7 @@ public final class ReplicaFactory {
         queues.setSender(listener);
     }
 
-    /** Each accepted loss waits for this step, which may refuse it. */
+    /** Each accepted loss of records waits for this step, which may refuse it. */
     public void beforeEachLoss(BiConsumer<GroupName, Consumer<Result<?>>> step) {
         beforeLoss = step;
     }
@@ -98,7 +98,11 @@ public final class ReplicaFactory {
     }
 
     void noteLoss(GroupName partition, Consumer<Result<?>> then) {
-        beforeLoss.accept(partition, then);
+        if (InternalTopic.holdsRecords(partition.topic())) {
+            beforeLoss.accept(partition, then);
+        } else {
+            then.accept(new Result.Ok<>(true));
+        }
     }
 
     public void limitBytes(ByteLimits limits) {

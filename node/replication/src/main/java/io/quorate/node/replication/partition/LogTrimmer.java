@@ -206,9 +206,26 @@ final class LogTrimmer {
         }
         splitMillis = earliest;
         Retention searched = retention;
+        if (pack.minAppendMillis() > 0) {
+            trimOld(pack, earliest, searched, 0);
+        } else {
+            // Records that have lost their time are as old as the next one.
+            partition
+                    .log()
+                    .times()
+                    .findOffset(
+                            1,
+                            found ->
+                                    found.ifOkOrElse(dated -> trimOld(pack, earliest, searched, dated), refusal -> {}));
+        }
+    }
+
+    /** @param datedOffset nothing is trimmed unless the record at this offset is old */
+    private void trimOld(Pack pack, long earliest, Retention searched, long datedOffset) {
+        Replica replica = partition.replica();
         partition.log().times().findOffset(earliest - searched.millis(), found -> {
             if (found instanceof Result.Ok<Long> first
-                    && first.value() > replica.lowWatermark()
+                    && first.value() > Math.max(replica.lowWatermark(), datedOffset)
                     && inEffect().equals(searched)
                     && replica.isReadyLeader()) {
                 propose(Math.min(first.value(), pack.nextOffset()), ignored -> {});

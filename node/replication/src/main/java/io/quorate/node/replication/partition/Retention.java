@@ -53,16 +53,13 @@ public record Retention(long millis, long bytes) {
 
     /**
      * Whether the log needs a new entry with the current time. That is the case if its last records have a timestamp
-     * from the future, and no later entry limits their real append time.
+     * from the future or none, and no later entry limits their real append time.
      */
     boolean lacksTime(List<SegmentInfo> segments, long earliestMillis) {
         for (int at = segments.size() - 1; at >= 0; at--) {
             SegmentInfo segment = segments.get(at);
-            if (segment.maxTimestampMillis() > 0) {
-                return millis > 0
-                        && earliestMillis > 0
-                        && segment.isSealed()
-                        && segment.maxTimestampMillis() > earliestMillis + ClusterClock.FUTURE_MILLIS;
+            if (segment.maxTimestampMillis() > 0 || isUndated(segment)) {
+                return millis > 0 && earliestMillis > 0 && segment.isSealed() && hasUnknownAge(segment, earliestMillis);
             }
         }
         return false;
@@ -102,14 +99,20 @@ public record Retention(long millis, long bytes) {
         long[] newest = new long[segments.size()];
         long behind = Long.MAX_VALUE;
         for (int at = segments.size() - 1; at >= 0; at--) {
-            long stamped = segments.get(at).maxTimestampMillis();
-            boolean isUndated = stamped == 0
-                    && segments.get(at).nextOffset() > segments.get(at).baseOffset();
-            newest[at] = isUndated || stamped > earliestMillis + ClusterClock.FUTURE_MILLIS ? behind : stamped;
+            SegmentInfo segment = segments.get(at);
+            newest[at] = hasUnknownAge(segment, earliestMillis) ? behind : segment.maxTimestampMillis();
             // Entries that Raft adds itself have no timestamp.
             behind = newest[at] > 0 ? newest[at] : behind;
         }
         return newest;
+    }
+
+    private static boolean hasUnknownAge(SegmentInfo segment, long earliestMillis) {
+        return isUndated(segment) || segment.maxTimestampMillis() > earliestMillis + ClusterClock.FUTURE_MILLIS;
+    }
+
+    private static boolean isUndated(SegmentInfo segment) {
+        return segment.maxTimestampMillis() == 0 && segment.nextOffset() > segment.baseOffset();
     }
 
     /** Estimates the bytes from an offset to the end of the log. The records of one segment count as equally large. */

@@ -2,6 +2,8 @@
 package io.quorate.node.replication.partition;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.SegmentInfo;
 import java.util.ArrayList;
@@ -58,6 +60,13 @@ class RetentionTest {
     @DisplayName("of six hours deletes the segments that are older")
     void byAge(String hours, long expected) {
         assertEquals(expected, new Retention(6 * HOUR, 0).lowWatermark(withAges(hours), 1_000, 0, NOW));
+    }
+
+    @Test
+    @DisplayName("asks for an entry with the time if the last records have none")
+    void undatedEnd() {
+        assertTrue(new Retention(6 * HOUR, 0).lacksTime(withAges("9 lost none"), NOW));
+        assertFalse(new Retention(6 * HOUR, 0).lacksTime(withAges("lost 1 none"), NOW));
     }
 
     @Test

@@ -117,6 +117,7 @@ class LostManifestAndPackTest {
 
         awaitBases(base -> true);
         assertEquals(left, served());
+        assertTrue(cluster.metadataLeader().sources().registry().links().isDamaged("table"));
     }
 
     @Test
