@@ -13,6 +13,7 @@ import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.link.ReversalStatus.Range;
 import io.quorate.client.link.ReversalStatus.Uncopied;
+import io.quorate.wire.text.FileKind;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.Writer;
@@ -73,7 +74,7 @@ record UncopiedRecords(QuorateClient source, QuorateClient copy, Path directory,
             }
             if (records > 0) {
                 // An earlier save may have records that the source has lost since.
-                for (int number = 2; Files.exists(file) && Files.mismatch(file, unfinished) >= 0; number++) {
+                for (int number = 2; FileKind.exists(file) && Files.mismatch(file, unfinished) >= 0; number++) {
                     file = folder.resolve(name + "-" + number + ".jsonl");
                 }
                 Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);

@@ -209,7 +209,7 @@ class QuorateSourceTest {
                             + cluster.node(3).kafkaAddress());
             Await.until("all nodes list their groups", Await.HANG, () -> value(source.groups("orders")) != null);
             source.target("orders", forbidden.partition().number());
-            assertRefused(Reason.NOT_LEADER, "describe the source again", source.fetch(forbidden, 0));
+            assertRefused(Reason.NOT_LEADER, "the link tries again", source.fetch(forbidden, 0));
         }
     }
 

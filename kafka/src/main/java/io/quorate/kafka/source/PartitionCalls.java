@@ -275,7 +275,7 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
                 target.leader().broker() < 0
                         ? target.partition() + " has no leader at the source; check its brokers"
                         : "a connection to the source's leader of " + target.partition()
-                                + " was lost; describe the source again");
+                                + " was lost; the link tries again");
     }
 
     private CompletableFuture<AbstractResponse> send(
@@ -300,7 +300,7 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
                 throw new RefusedException(
                         Reason.NOT_LEADER,
                         "broker " + target.leader().broker() + " of the source answers " + error + " for " + partition
-                                + "; describe the source again");
+                                + "; the link tries again");
             case OFFSET_OUT_OF_RANGE ->
                 throw new RefusedException(
                         Reason.BEYOND_TAIL,

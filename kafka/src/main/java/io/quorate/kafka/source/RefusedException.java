@@ -37,8 +37,8 @@ class RefusedException extends RuntimeException {
                         Reason.PERMISSION_DENIED,
                         "the login lacks the right " + right + " on " + resource + " at the source; grant it there");
             default ->
-                throw unavailable(
-                        "the source answers " + error + " for " + resource + "; if that lasts, check its brokers");
+                throw unavailable("the source answers " + error + " for " + resource
+                        + "; if that lasts, check its brokers, and that its partitions have leaders");
         }
     }
 

@@ -25,7 +25,6 @@ final class InputQueue {
 
     private final Region region;
     private final Set<String> delivered = new TreeSet<>();
-    private final Set<Long> offsets = new TreeSet<>();
     private final List<String> receipts = new ArrayList<>();
 
     InputQueue(Region region) {
@@ -74,21 +73,18 @@ final class InputQueue {
     private void onReceived(QueueApi.Received received) {
         for (QueueRecord record : received.records()) {
             delivered.add(record.getValue().toStringUtf8());
-            offsets.add(record.getOffset());
             receipts.add(record.getReceipt());
         }
     }
 
-    /** The queue may repeat work, but it must deliver each record that the topic has. It may have delivered a lost one before the loss. */
+    /** The queue may repeat work, but it must deliver each record that the topic has. A marker may fill an offset that it has passed. */
     void finish() {
         ReadLog log = region.await("the input", ReadLog.of(Processor.INPUT));
-        Map<Long, Row> left = new TreeMap<>(log.rows());
+        List<Row> left = new ArrayList<>(log.rows().values());
+        left.removeIf(Row::isMarker);
         region.await(() -> "the queue to deliver " + left, () -> {
             step();
-            left.entrySet()
-                    .removeIf(row -> row.getValue().isMarker()
-                            ? offsets.contains(row.getKey())
-                            : delivered.contains(row.getValue().value()));
+            left.removeIf(row -> delivered.contains(row.value()));
             return left.isEmpty();
         });
         region.metIf(

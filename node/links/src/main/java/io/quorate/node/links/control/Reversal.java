@@ -194,7 +194,7 @@ public final class Reversal {
                 && !request.getAcceptDifferences()) {
             obstacles.add(
                     "the link is not known to be within a minute of its source; `quorate link describe` tells why,"
-                            + " and --accept-differences fences nevertheless");
+                            + " and --accept-differences accepts the lag");
         }
     }
 
