@@ -65,7 +65,7 @@ final class ReverseVerb extends ClientVerb {
             names = "--save-in",
             paramLabel = "DIRECTORY",
             defaultValue = "quorate-uncopied",
-            description = "Where to save the records that only the source has. Default: ${DEFAULT-VALUE}.")
+            description = "Where to save the records that this cluster may lack. Default: ${DEFAULT-VALUE}.")
     private Path directory = Path.of("");
 
     @Option(names = "--dry-run", description = "Only show what stands in the way of the fence.")

@@ -81,7 +81,7 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                                 LinkDescription::getOffsetsBehind),
                         gauge(
                                 "quorate_link_halted_topics",
-                                "The topics that a link cannot copy any further, or cannot create. Only the metadata leader has it.",
+                                "The topics that are halted, or that a link cannot create. Only the metadata leader has it.",
                                 links,
                                 link -> link.getTopicsList().stream()
                                                 .filter(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED)

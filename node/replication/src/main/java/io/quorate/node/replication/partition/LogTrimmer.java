@@ -209,7 +209,7 @@ final class LogTrimmer {
         if (pack.minAppendMillis() > 0) {
             trimOld(pack, earliest, searched, 0);
         } else {
-            // Records that have lost their time are as old as the next one.
+            // The first records may have lost their time. They are as old as the next one.
             partition
                     .log()
                     .times()
