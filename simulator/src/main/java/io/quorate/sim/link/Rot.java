@@ -85,8 +85,9 @@ record Rot(Region region, TopicPartition partition) {
                         result -> region.metIf(result instanceof Result.Ok, RareState.SOURCE_ACCEPTED_LOSS));
                 cluster.pass(20 + cluster.prng.nextInt(600));
                 region.faults.restartAll();
-                region.faults.end();
             }
+            // The interruption of an earlier command may come at any time.
+            region.faults.end();
             return region.call(cluster.up(), ReadLog.of(partition)) instanceof Result.Ok;
         });
     }

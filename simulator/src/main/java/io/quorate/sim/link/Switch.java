@@ -149,7 +149,7 @@ final class Switch {
     /** Returns when the faults have ended, in ms. */
     long run() {
         found();
-        if (cluster.mayRot && processors.isEmpty()) {
+        if (mayBeDamaged()) {
             chooseCopiedRecord(regions.get(0));
         }
         for (int left = 2 + cluster.prng.nextInt(3); left > 0; left--) {
@@ -170,6 +170,10 @@ final class Switch {
         long calmMillis = cluster.time.nowMillis();
         finish();
         return calmMillis;
+    }
+
+    private boolean mayBeDamaged() {
+        return cluster.mayRot && processors.isEmpty();
     }
 
     private void found() {
@@ -307,7 +311,7 @@ final class Switch {
         reversals.removeIf(ReverseCommand::isOver);
         switch (cluster.prng.nextInt(12)) {
             // While a reversal has deleted all topics of a side, the other could get a link without topics.
-            case 0 -> region.command("create", creation(!checker.saved.isEmpty() || checker.hasForced), any -> {});
+            case 0 -> region.command("create", creation(checker.hasForced || mayBeDamaged()), any -> {});
             case 1 -> {
                 // That gives up the way back if the link is promoted, so it is rare then.
                 if (link.filter(found -> !found.getPromoted()).isPresent() || cluster.oneIn(4)) {
