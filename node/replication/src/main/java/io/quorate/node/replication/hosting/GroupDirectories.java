@@ -16,6 +16,7 @@ import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.InternalTopic;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.compaction.BaseFiles;
+import io.quorate.node.replication.disk.LossNotes;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.seam.FileRoom;

@@ -9,7 +9,7 @@ import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
-import io.quorate.node.replication.replica.LossRequest;
+import io.quorate.node.replication.group.LossRequest;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.PeerMessage;

@@ -9,6 +9,7 @@ import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.compaction.Compactor;
 import io.quorate.node.replication.delivery.NodeQueues;
+import io.quorate.node.replication.disk.LossNotes;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;

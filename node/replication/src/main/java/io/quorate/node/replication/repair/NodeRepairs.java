@@ -3,7 +3,7 @@ package io.quorate.node.replication.repair;
 
 import io.quorate.logstore.SegmentInfo;
 import io.quorate.node.replication.group.LeaderLocator;
-import io.quorate.node.replication.replica.LossRequest;
+import io.quorate.node.replication.group.LossRequest;
 import io.quorate.node.replication.replica.RepairDesk;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;

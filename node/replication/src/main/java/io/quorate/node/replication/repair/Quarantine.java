@@ -8,7 +8,7 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.disk.GroupCommit;
 import io.quorate.node.replication.group.GroupLog;
-import io.quorate.node.replication.replica.LossRequest;
+import io.quorate.node.replication.group.LossRequest;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.PeerMessage;

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.replica;
 
 import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.replication.group.LossRequest;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.log.NodeId;
 import java.util.Optional;

@@ -8,6 +8,7 @@ import io.quorate.logstore.SegmentInfo;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.replication.group.Contradiction;
 import io.quorate.node.replication.group.GroupLog;
+import io.quorate.node.replication.group.LossRequest;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.node.seam.PeerMessage;

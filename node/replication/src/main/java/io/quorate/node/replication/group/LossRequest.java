@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.replication.replica;
+package io.quorate.node.replication.group;
 
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;

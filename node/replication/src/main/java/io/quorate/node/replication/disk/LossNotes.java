@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.node.replication.hosting;
+package io.quorate.node.replication.disk;
 
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.Disk;
@@ -22,7 +22,7 @@ public final class LossNotes {
     private final Set<Long> groupIds = new ConcurrentSkipListSet<>();
 
     /** @throws StorageException if the disk fails */
-    LossNotes(Disk disk, Path dataDirectory) {
+    public LossNotes(Disk disk, Path dataDirectory) {
         this.disk = disk;
         this.directory = dataDirectory.resolve("losses");
         try {
