@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>None of this goes through Raft, so no append waits for it, and it wakes no idle group. A member with a newer base
- * offers it in the same way. Event loop only.
+ * offers it in the same way. Both roles are in one class, because a member changes between them and keeps its base. Event loop only.
  */
 public final class BaseKeeper {
     private final PartitionReplica partition;

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link RepairPlan} decides each step. One request is under way at a time, replies have a size limit, and one
  * replica of a node fetches at a time ({@link RepairQueue}). No other code reads or writes the store during the repair.
- * Event loop only.
+ * The class is long because all its steps share one phase and one timer. Event loop only.
  */
 final class ReplicaRepair {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRepair.class);
