@@ -99,7 +99,13 @@ test('the letter of a queue goes back without the headers for Kafka, and only if
 
 test('a record with only the header of a loss is lost, and its dead letter is not', () => {
   const lost = {name: 'quorate.lost', value: ''};
-  assert.deepEqual([[lost], [lost, ...quorate()], OWN, []].map(all => isLost({headers: all})), [true, false, false, false]);
+  assert.deepEqual([[lost], [lost, ...quorate()], OWN, []].map(all => isLost({value: '', headers: all})), [true, false, false, false]);
+});
+
+test('a record with the header of a loss is not lost if it has any content', () => {
+  const lost = {value: '', headers: [{name: 'quorate.lost', value: ''}]};
+  const contents = [{key: ''}, {keyBase64: '/w=='}, {value: 'x'}, {valueSizeBytes: 1}, {headers: [{name: 'quorate.lost', value: 'x'}]}];
+  assert.deepEqual(contents.filter(content => isLost({...lost, ...content})), []);
 });
 
 test('of a record that was given up twice, the last origin counts', () => {

@@ -193,7 +193,8 @@ class Member:
             start = {"earliest": True} if offset is None else {"offset": offset}
             try:
                 async for record in follow(self.cluster, where | start):
-                    if [header.name for header in record.headers] == ["quorate.lost"]:
+                    headers = [(header.name, header.value) for header in record.headers]
+                    if headers == [("quorate.lost", b"")] and not record.value and not record.HasField("key"):
                         yield record.offset + 1, on_gap, assigned, "LOST", record.offset + 1
                     else:
                         yield record.offset + 1, on_record, assigned, record

@@ -225,14 +225,15 @@ class LinkSwitchTest {
     }
 
     @Test
-    @DisplayName("verify and reverse go on behind records whose loss was accepted")
+    @DisplayName(
+            "verify and reverse go on behind records whose loss was accepted, and take no record with a value for one")
     void lostRecords() throws IOException {
         appendLost(east);
-        append(east, "b");
+        appendWithLostHeader(east, "b");
         assertSays("compared 2 records", verify(west, "west"));
         ok(west, "link promote dr --force");
         appendLost(east);
-        append(east, "uncopied");
+        appendWithLostHeader(east, "uncopied");
 
         Ran declined = at(west).typed("y\nn\n").run("link", "reverse", "dr", "--source-bootstrap", east);
 
@@ -256,7 +257,11 @@ class LinkSwitchTest {
     }
 
     private void appendLost(String address) {
-        ok(at(address).withInput("x\n"), "append orders --header quorate.lost=");
+        appendWithLostHeader(address, "");
+    }
+
+    private void appendWithLostHeader(String address, String value) {
+        ok(at(address).withInput(value + "\n"), "append orders --header quorate.lost=");
     }
 
     /** The ways in which an application uses its own checkpoints. */

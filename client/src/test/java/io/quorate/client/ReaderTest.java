@@ -300,6 +300,25 @@ class ReaderTest extends ReaderFixture {
         }
     }
 
+    @ParameterizedTest(name = "in its {0}")
+    @ValueSource(strings = {"key", "value", "header"})
+    @DisplayName("returns a record with the header of a loss if it has content")
+    void contentBesideLostHeader(String part) {
+        byte[] content = {1};
+        LogRecord record = new LogRecord(
+                Optional.of(content).filter(any -> part.equals("key")),
+                part.equals("value") ? content : new byte[0],
+                List.of(new LogRecord.Header("quorate.lost", part.equals("header") ? content : new byte[0])),
+                0);
+        try (PartitionWriter writer = client.writer(FakeCluster.TOPIC, 0, ProducerConfig.DEFAULT)) {
+            writer.append(List.of(record)).join();
+        }
+
+        try (Reader reader = reader(ReaderConfig.fromStart())) {
+            assertEquals(1, reader.poll(PATIENCE).size());
+        }
+    }
+
     @Test
     @DisplayName("reports records whose loss was accepted once, and continues behind them")
     void lostRecords() {

@@ -160,20 +160,24 @@ class PythonMemberTest {
     }
 
     @Test
-    @DisplayName("reports a lost record as a gap, and processes the dead letter of one")
+    @DisplayName("reports a lost record as a gap, and processes its dead letter and a value with its header")
     void lossAndItsLetter() throws Exception {
         String name = "lost";
         cluster.createTopic(name, 1);
         LogRecord lost = LogRecord.of(new byte[0]).withHeader("quorate.lost", new byte[0]);
         try (PartitionWriter writer = client.writer(name, 0, ProducerConfig.DEFAULT)) {
-            writer.append(List.of(lost, lost.withHeader("quorate.dead.topic", "jobs".getBytes(ISO_8859_1))))
+            writer.append(List.of(
+                            lost,
+                            lost.withHeader("quorate.dead.topic", "jobs".getBytes(ISO_8859_1)),
+                            LogRecord.of(new byte[1]).withHeader("quorate.lost", new byte[0])))
                     .join();
         }
 
         try (Program python = start(name)) {
             assertEquals(List.of("{\"partition\": 0, \"gap\": \"LOST\", \"nextOffset\": 1}"), python.nextLines(1));
-            JsonObject letter = next(python);
-            assertTrue(letter.has("value"), letter::toString);
+            for (JsonObject record : List.of(next(python), next(python))) {
+                assertTrue(record.has("value"), record::toString);
+            }
         }
     }
 

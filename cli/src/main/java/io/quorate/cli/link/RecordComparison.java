@@ -6,6 +6,7 @@ import io.quorate.client.link.ReversalStatus.Range;
 import io.quorate.node.links.proof.PartitionRecords;
 import io.quorate.node.links.proof.PartitionRecords.Cursor;
 import io.quorate.node.links.proof.PartitionRecords.Entry;
+import io.quorate.node.links.proof.PartitionRecords.Header;
 import io.quorate.node.links.proof.PartitionRecords.OutOfRangeException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,7 +46,8 @@ final class RecordComparison {
     /** Compaction may replace the record that clears a suspect by one beyond the end of a read, so the read goes on. */
     private static final int MAX_READS_AHEAD = 8;
 
-    private static final String LOST = "quorate.lost";
+    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final List<Header> LOST = List.of(new Header("quorate.lost", NOTHING));
 
     interface Listener {
         void onDifference(long offset, String what);
@@ -207,12 +209,16 @@ final class RecordComparison {
     /** An empty record that replaces a lost one counts as none. */
     private static @Nullable Entry nextIntact(Cursor cursor) throws IOException {
         Entry record = cursor.next();
-        while (record != null
-                && record.headers().size() == 1
-                && record.headers().get(0).name().equals(LOST)) {
+        while (record != null && isMarker(record)) {
             record = cursor.next();
         }
         return record;
+    }
+
+    private static boolean isMarker(Entry record) {
+        return record.key() == null
+                && NOTHING.equals(record.value())
+                && record.headers().equals(LOST);
     }
 
     private void passHole(long until) {

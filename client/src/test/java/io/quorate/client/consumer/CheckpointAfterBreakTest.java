@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReaderConfig.Position;
-import io.quorate.wire.RecordHeader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -143,7 +142,7 @@ class CheckpointAfterBreakTest extends ConsumerFixture {
     @DisplayName("is told too if a gap follows the break")
     void toldBehindGap() {
         fillUpToBreak();
-        append(0, 1, new RecordHeader("quorate.lost", new byte[0]));
+        appendLost(0, 1);
         append(0, 3);
 
         assertTold(memberAt(2, 0, config.withCheckpoints(store)), 3);

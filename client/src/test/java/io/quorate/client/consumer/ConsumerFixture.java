@@ -64,10 +64,18 @@ abstract class ConsumerFixture {
         }
     }
 
-    final void append(int partition, int records, RecordHeader... headers) {
+    final void append(int partition, int records) {
+        append(partition, records, new byte[1], List.of());
+    }
+
+    final void appendLost(int partition, int records) {
+        append(partition, records, new byte[0], List.of(new RecordHeader("quorate.lost", new byte[0])));
+    }
+
+    private void append(int partition, int records, byte[] value, List<RecordHeader> headers) {
         RecordBatchBuilder batch = new RecordBatchBuilder(100);
         for (int i = 0; i < records; i++) {
-            batch.append(5, null, new byte[1], List.of(headers));
+            batch.append(5, null, value, headers);
         }
         cluster.append(partition, batch.buildView(++producers, 0, 0));
     }

@@ -16,7 +16,6 @@ import io.quorate.client.fake.FakeCluster;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.Compression;
 import io.quorate.wire.RecordBatchBuilder;
-import io.quorate.wire.RecordHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -143,7 +142,7 @@ class ConsumerTest extends ConsumerFixture {
     @DisplayName("stays before lost records until the application decides")
     void unacceptedGap() {
         append(0, 1);
-        append(0, 2, new RecordHeader("quorate.lost", new byte[0]));
+        appendLost(0, 2);
         append(0, 1);
         Consumer consumer = client.consumer(TOPIC, config);
         assertEquals("0@0", read(consumer, 1));

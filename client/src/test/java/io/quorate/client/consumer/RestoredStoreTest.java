@@ -12,7 +12,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.quorate.client.ReaderConfig.Position;
-import io.quorate.wire.RecordHeader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,7 +148,7 @@ class RestoredStoreTest extends ConsumerFixture {
     void chosenHoles() throws Exception {
         booked.add(0L);
         append(0, 1);
-        append(0, 2, new RecordHeader("quorate.lost", new byte[0]));
+        appendLost(0, 2);
         append(0, 1);
         Consumer consumer = open();
         handler.handle(next(consumer));

@@ -16,7 +16,6 @@ import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.Consumer.Handler;
 import io.quorate.client.fake.FakeCluster;
 import io.quorate.wire.RecordBatchBuilder;
-import io.quorate.wire.RecordHeader;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -315,7 +314,7 @@ class UnfinishedRecordsTest extends ConsumerFixture {
     @DisplayName("reports a gap only when the records before it are finished")
     void gap() throws Exception {
         GroupConsumer member = join("ab", parallel.withGapHandler(gap -> handled.add(-first.getCount() - 1)));
-        append(0, 1, new RecordHeader("quorate.lost", new byte[0]));
+        appendLost(0, 1);
         appendKeys("c", 1);
         runSlowAtFirst(member);
         nextHandled(2);

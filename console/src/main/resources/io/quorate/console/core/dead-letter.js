@@ -93,8 +93,9 @@ export function deadLetter(headers) {
     : undefined;
 }
 
-/** The dead letter of a lost record has the same header, but further ones too. @param {Api['TopicRecord']} record */
-export const isLost = ({headers}) => headers.length === 1 && headers.some(({name}) => name === 'quorate.lost');
+/** A dead letter, or a record of an application, may have the same header beside its content. @param {Api['TopicRecord']} record */
+export const isLost = ({key, keyBase64, value, valueSizeBytes, headers}) => (key ?? keyBase64 ?? null) === null && value === '' && !valueSizeBytes
+  && headers.length === 1 && headers.some(header => header.name === 'quorate.lost' && header.value === '');
 
 /** A cause without the packages of its classes. @param {string} cause */
 export const shortCause = cause => cause.slice(0, 2_000).replace(/\b(?:[a-z]\w*\.){2,}(?=[A-Z])/g, '');

@@ -93,10 +93,19 @@ final class OpenBatch {
             return false;
         }
         for (RecordCursor each = batch.cursor(); !hasIntactRecord && each.next(); ) {
-            List<RecordHeader> headers = each.headers();
-            hasIntactRecord = headers.size() != 1 || !headers.get(0).name().equals(LOST);
+            hasIntactRecord = !isMarker(each);
         }
         return !hasIntactRecord;
+    }
+
+    /** An application may pass the header on to a record of its own. So a record with any content is no marker. */
+    private static boolean isMarker(RecordCursor record) {
+        List<RecordHeader> headers = record.headers();
+        return !record.hasKey()
+                && record.valueLength() == 0
+                && headers.size() == 1
+                && headers.get(0).name().equals(LOST)
+                && headers.get(0).value().length == 0;
     }
 
     static long memoryOf(ReceivedRecord record) {
