@@ -120,6 +120,14 @@ public final class LinkTable {
         return topic.getGroupId() + topic.getAttachments();
     }
 
+    /** The number of the attachment in which the partition was promoted; 0 if it is still copied, or was added later. */
+    public long promotionOf(GroupName partition) {
+        StoredLinkedTopic topic = topics.get(partition.topic());
+        return topic == null || isCopied(topic) || partition.partition() >= topic.getEndOffsetsCount()
+                ? 0
+                : numberOf(topic);
+    }
+
     private boolean isCurrent(StoredLinkedTopic topic) {
         return topic(topic.getTopic())
                 .filter(known ->

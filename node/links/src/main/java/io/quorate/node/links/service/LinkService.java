@@ -92,6 +92,7 @@ public final class LinkService implements NodeService {
         this.requests = new LinkRequests(node, sources, this::leaderOf);
         this.losses = new AcceptedLosses(node);
         coordinators.holdWhile(topic -> node.registry().links().isLinked(topic));
+        node.factory().findPromotionsIn(partition -> node.registry().links().promotionOf(partition));
         Copies.REPORT.register(
                 node.questions(), (request, answer) -> answer.accept(new Result.Ok<>(report(request.getLink()))));
     }

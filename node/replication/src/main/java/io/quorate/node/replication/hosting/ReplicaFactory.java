@@ -30,6 +30,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Starts the replica for a log that has been opened. Services register the parts that they have inside replicas here. They do so
@@ -50,6 +51,7 @@ public final class ReplicaFactory {
     private TransactionCoordinators coordinators = TransactionCoordinators.NONE;
 
     private ByteLimits limits = ByteLimits.NONE;
+    private ToLongFunction<GroupName> promotions = partition -> 0;
     private BiConsumer<GroupName, Consumer<Result<?>>> beforeLoss =
             (partition, then) -> then.accept(new Result.Ok<>(true));
 
@@ -87,6 +89,11 @@ public final class ReplicaFactory {
 
     public void reportDeadRecordsTo(DeadRecords.Listener listener) {
         queues.setSender(listener);
+    }
+
+    /** Says in which attachment to a link a partition has been promoted. */
+    public void findPromotionsIn(ToLongFunction<GroupName> registry) {
+        promotions = registry;
     }
 
     /** Each accepted loss of records waits for this step, which may refuse it. */
@@ -144,8 +151,8 @@ public final class ReplicaFactory {
             throw new IllegalStateException("no coordinator is registered for " + name.topic());
         }
         TopicSettings settings = slot.wanted.settings();
-        PartitionReplica partition =
-                new PartitionReplica(context, name, opened.log(), cores, logs, coordinators, limits, settings);
+        PartitionReplica partition = new PartitionReplica(
+                context, name, opened.log(), cores, logs, coordinators, limits, promotions, settings);
         return new HostedPartition(partition, compactor, queues, limits, opened.base(), settings, recycling);
     }
 }

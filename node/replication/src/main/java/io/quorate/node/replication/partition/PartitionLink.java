@@ -6,10 +6,12 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.link.LinkEntry;
 import io.quorate.node.replication.link.LinkPlan;
 import io.quorate.node.replication.link.LinkProgress;
 import io.quorate.node.replication.link.LinkRefusals;
+import io.quorate.node.replication.link.LinkState;
 import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.replication.link.StoredLink;
 import io.quorate.node.replication.replica.Replica;
@@ -23,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +64,7 @@ final class PartitionLink {
     private final Replica replica;
     private final PartitionStateMachine machine;
     private final Budget budget;
+    private final ToLongFunction<GroupName> promotions;
 
     // The rest lasts for one term.
     private final ArrayDeque<Step> unproposed = new ArrayDeque<>(0);
@@ -75,16 +79,21 @@ final class PartitionLink {
     /** An answer may bring the next step. */
     private boolean isAdvancing;
 
-    PartitionLink(PartitionReplica partition) {
+    PartitionLink(PartitionReplica partition, ToLongFunction<GroupName> promotions) {
         this.partition = partition;
+        this.promotions = promotions;
         this.replica = partition.replica();
         this.machine = partition.machine();
         this.budget = replica.context().budget();
     }
 
-    /** Whether only the link may append. A leader counts its proposed entries. */
+    /**
+     * Whether only the link may append. A leader counts its proposed entries. A log that a loss has taken back to before its promotion
+     * lacks the hole of that, so it waits for the release too.
+     */
     boolean isFollowing() {
-        return present().state().isFollowing();
+        LinkState state = present().state();
+        return state.isFollowing() || state.number() < promotions.applyAsLong(partition.name());
     }
 
     private StoredLink present() {

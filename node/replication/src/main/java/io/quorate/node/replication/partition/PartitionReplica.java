@@ -51,6 +51,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +93,7 @@ public final class PartitionReplica implements ReplicaListener {
      * Starts the replica from its log.
      *
      * @param cores creates a core from the recovered log
+     * @param promotions gives the attachment in which the registry has promoted a partition; 0 if there is none
      * @param settings those of the topic, as they are in effect on this node
      */
     public PartitionReplica(
@@ -102,6 +104,7 @@ public final class PartitionReplica implements ReplicaListener {
             PartitionLog.Maker logs,
             TransactionCoordinators coordinators,
             ByteLimits limits,
+            ToLongFunction<GroupName> promotions,
             TopicSettings settings) {
         this.name = name;
         this.machine =
@@ -117,7 +120,7 @@ public final class PartitionReplica implements ReplicaListener {
         this.appends = new PartitionAppends(context, limits, this, settings);
         this.reads = new PartitionReads(context.loop(), context.disk(), context.locator(), this);
         this.trimmer = new LogTrimmer(context, this, Retention.of(settings));
-        this.link = new PartitionLink(this);
+        this.link = new PartitionLink(this, promotions);
     }
 
     public GroupName name() {

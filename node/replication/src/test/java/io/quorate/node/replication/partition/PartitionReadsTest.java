@@ -138,6 +138,7 @@ class PartitionReadsTest {
                 PartitionLog::new,
                 new NoCoordinators(),
                 ByteLimits.NONE,
+                partition -> 0,
                 TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1000L));
     }
 
