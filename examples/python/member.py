@@ -33,6 +33,12 @@ def on_gap(assigned, reason, next_offset):
     print(json.dumps({"partition": assigned.partition, "gap": reason, "nextOffset": next_offset}), flush=True)
 
 
+def is_lost(record):
+    """Whether the record stands for a lost one. A record with any content does not, whatever its headers."""
+    headers = [(header.name, header.value, header.no_value) for header in record.headers]
+    return headers == [("quorate.lost", b"", False)] and not (record.HasField("key") or record.value or record.no_value)
+
+
 class Member:
     """One membership, from the first hello to Leave. A task for each partition reads and commits."""
 
@@ -193,8 +199,7 @@ class Member:
             start = {"earliest": True} if offset is None else {"offset": offset}
             try:
                 async for record in follow(self.cluster, where | start):
-                    headers = [(header.name, header.value) for header in record.headers]
-                    if headers == [("quorate.lost", b"")] and not record.value and not record.HasField("key"):
+                    if is_lost(record):
                         yield record.offset + 1, on_gap, assigned, "LOST", record.offset + 1
                     else:
                         yield record.offset + 1, on_record, assigned, record

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("sockets")
@@ -300,16 +301,22 @@ class ReaderTest extends ReaderFixture {
         }
     }
 
-    @ParameterizedTest(name = "in its {0}")
-    @ValueSource(strings = {"key", "value", "header"})
-    @DisplayName("returns a record with the header of a loss if it has content")
-    void contentBesideLostHeader(String part) {
+    static Stream<LogRecord> likeMarkers() {
+        byte[] empty = {};
         byte[] content = {1};
-        LogRecord record = new LogRecord(
-                Optional.of(content).filter(any -> part.equals("key")),
-                part.equals("value") ? content : new byte[0],
-                List.of(new LogRecord.Header("quorate.lost", part.equals("header") ? content : new byte[0])),
-                0);
+        List<LogRecord.Header> lost = List.of(new LogRecord.Header("quorate.lost", empty));
+        return Stream.of(
+                new LogRecord(Optional.of(empty), empty, lost, 0),
+                new LogRecord(Optional.empty(), content, lost, 0),
+                new LogRecord(Optional.empty(), null, lost, 0),
+                LogRecord.of(empty).withHeader("quorate.lost", content),
+                new LogRecord(Optional.empty(), empty, List.of(LogRecord.Header.withoutValue("quorate.lost")), 0));
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("likeMarkers")
+    @DisplayName("returns a record with the header of a loss that differs from a marker in any part:")
+    void unlikeMarker(LogRecord record) {
         try (PartitionWriter writer = client.writer(FakeCluster.TOPIC, 0, ProducerConfig.DEFAULT)) {
             writer.append(List.of(record)).join();
         }

@@ -102,9 +102,11 @@ final class OpenBatch {
     private static boolean isMarker(RecordCursor record) {
         List<RecordHeader> headers = record.headers();
         return !record.hasKey()
+                && record.hasValue()
                 && record.valueLength() == 0
                 && headers.size() == 1
                 && headers.get(0).name().equals(LOST)
+                && headers.get(0).hasValue()
                 && headers.get(0).value().length == 0;
     }
 
