@@ -88,7 +88,9 @@ public final class LinkService implements NodeService {
         this.sources = sources;
         this.coordinators = coordinators;
         this.room = new FetchRoom(node.settings().maxInflightBytes() / 2);
-        this.releases = new Releases(node.partitions());
+        this.releases = new Releases(
+                node.partitions()::link,
+                name -> node.leaders().of(name.groupId()).generation());
         this.requests = new LinkRequests(node, sources, this::leaderOf);
         this.losses = new AcceptedLosses(node);
         coordinators.holdWhile(topic -> node.registry().links().isLinked(topic));
