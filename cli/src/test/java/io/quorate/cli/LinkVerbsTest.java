@@ -185,6 +185,19 @@ class LinkVerbsTest {
     }
 
     @Test
+    @DisplayName("describe and list say for how many topics the time does not hold")
+    void uncoveredTopics() {
+        link.setCopiedUntilMs(1_000);
+        assertSays(" ago)\n", run("describe old").out());
+
+        link.addTopicsBuilder().setName("new").setState(LinkedTopic.State.STATE_COPYING);
+        link.addTopicsBuilder().setName("stuck").setState(LinkedTopic.State.STATE_HALTED);
+
+        assertSays("; not for 2 topics copying or halted", run("describe old").out());
+        assertSays("; not for 2 topics copying or halted", run("list").out());
+    }
+
+    @Test
     @DisplayName("promote repeats its call until the topics take appends, and says what it waits for")
     void promote() {
         promotions.addAll(List.of(BLOCKED, DECIDED, DONE));

@@ -97,9 +97,14 @@ final class LinkOutput {
     }
 
     private static String copiedUntil(LinkInfo link, Instant now) {
+        long uncovered = link.topics().stream()
+                .filter(topic -> topic.state() == LinkInfo.State.COPYING || topic.state() == LinkInfo.State.HALTED)
+                .count();
+        String except =
+                uncovered == 0 ? "" : "; not for " + Confirmation.count(uncovered, "topic") + " copying or halted";
         return link.copiedUntil()
                 .map(time -> time + " ("
-                        + Durations.age(Math.max(0, Duration.between(time, now).toMillis())) + " ago)")
+                        + Durations.age(Math.max(0, Duration.between(time, now).toMillis())) + " ago)" + except)
                 .orElse("not known");
     }
 

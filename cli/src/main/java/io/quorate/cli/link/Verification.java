@@ -149,7 +149,7 @@ final class Verification {
         SourceReader.Topic original = found.get();
         if (original.partitions() != subject.ends.size()) {
             findings.differences.add(name + ": the source has " + Confirmation.count(original.partitions(), "partition")
-                    + ", and the copy " + subject.ends.size());
+                    + ", and the copy " + (subject.promoted ? "was promoted with " : "") + subject.ends.size());
         }
         Map<String, String> settings = new TreeMap<>(subject.copy.defaultSettings());
         settings.putAll(subject.copy.settings());

@@ -231,6 +231,17 @@ class TwoClustersTest {
     }
 
     @Test
+    @DisplayName("verify names the partitions that a copy had at its promotion, also if it has got further ones")
+    void partitionsAfterPromotion() {
+        onBoth("grown", TopicOptions.NONE, record("a"));
+        List.of(old, here).forEach(side -> side.admin().alterTopic("grown", 2, TopicOptions.NONE));
+
+        assertEquals(
+                "difference: grown: the source has 2 partitions, and the copy was promoted with 1",
+                verify("grown", LinkInfo.State.PROMOTED, 1, () -> {}).get(0));
+    }
+
+    @Test
     @DisplayName("copy-back sees open transactions here, and writes nulls and headers as they are")
     void copyBack(@TempDir Path directory) throws IOException {
         onBoth("back", TopicOptions.NONE, record("old"));

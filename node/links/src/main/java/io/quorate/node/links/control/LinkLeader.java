@@ -157,7 +157,7 @@ public final class LinkLeader {
         } else if (isCopying && node.time().millis() - Math.max(sinceMillis, now.getCopiedUntilMs()) > BEHIND_MILLIS) {
             why = "is more than a minute behind its source";
         } else if (now.getTopicsList().stream().anyMatch(LinkLeader::isWrittenAtSource)) {
-            why = "has promoted topics that have further records at the source, or still get them";
+            why = "has promoted topics that may have further records at the source, or still get them";
         }
         if (why.isEmpty()) {
             node.warnings().clear(subject());

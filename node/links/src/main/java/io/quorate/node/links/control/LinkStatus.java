@@ -298,7 +298,9 @@ final class LinkStatus {
                         .setRecordsEnd(recordsEnd)
                         .setSourceNextOffset(sourceEnd);
                 if (topic.getForced() && topic.getStage() == Stage.STAGE_PROMOTED && sourceEnd > recordsEnd) {
-                    troubles.add(copy.partition(), "the source has offsets that the forced promotion has left behind");
+                    troubles.add(
+                            copy.partition(),
+                            "the source ends beyond the last copied record; `quorate link verify` tells what the forced promotion has left behind");
                 } else if (sourceEnd > topic.getEndOffsets(number)) {
                     troubles.add(
                             copy.partition(),

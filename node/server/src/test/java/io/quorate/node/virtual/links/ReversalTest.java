@@ -244,7 +244,7 @@ class ReversalTest {
     void twoWriters() {
         split(0);
 
-        west.cluster.await("the warning", () -> warningsOf(west).contains("have further records at the source"));
+        west.cluster.await("the warning", () -> warningsOf(west).contains("may have further records at the source"));
         regions.reverse(west).finish();
         west.cluster.await("the end of the warning", () -> !warningsOf(west).contains("link"));
     }
