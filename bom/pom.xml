@@ -104,7 +104,7 @@
           <!-- There is no code here, but mvn spotless:apply ends if one module does not know the plugin. -->
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
         </plugin>
       </plugins>
     </pluginManagement>

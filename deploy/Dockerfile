@@ -2,7 +2,7 @@
 #
 # Run this in the directory of an unpacked release, or in a source tree after `mvn package`.
 #
-# Any base image with a Java 17 (or newer) runtime and a shell will do; deploy/base-image makes one where there is no
+# Any base image with a Java 25 (or newer) runtime and a shell will do; deploy/base-image makes one where there is no
 # registry: --build-arg BASE_IMAGE=quorate-base:local
 #
 # To lock a container down: --cap-drop ALL --security-opt no-new-privileges --read-only --tmpfs /tmp:exec
@@ -12,7 +12,7 @@ FROM ${BASE_IMAGE}
 
 COPY cli/target/quorate /opt/quorate
 
-# An archive of classes fits only the Java that made it, so this image makes its own. On Java 25 it also runs a cluster
+# An archive of classes fits only the Java that made it, so this image makes its own. It also runs a cluster
 # under load, for a cache with the compilers' profiles. 7400 is the only account that the node needs; it owns its data
 # and nothing else.
 #

@@ -46,6 +46,12 @@
       <artifactId>snappy-java</artifactId>
     </dependency>
     <dependency>
+      <!-- Only nodes and the command use JsonText, and gRPC brings Gson to them. -->
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
       <scope>test</scope>
@@ -80,7 +86,7 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.gencode.version}</protocVersion>
+          <protoc>${protobuf.gencode.version}</protoc>
         </configuration>
         <executions>
           <execution>
@@ -88,14 +94,14 @@
               <goal>generate</goal>
             </goals>
             <configuration>
-              <binaryMavenPlugins>
-                <binaryMavenPlugin>
+              <plugins>
+                <plugin kind="binary-maven">
                   <groupId>io.grpc</groupId>
                   <artifactId>protoc-gen-grpc-java</artifactId>
-                  <version>${grpc.protoc-plugin.version}</version>
+                  <version>${grpc.version}</version>
                   <options>@generated=omit</options>
-                </binaryMavenPlugin>
-              </binaryMavenPlugins>
+                </plugin>
+              </plugins>
             </configuration>
           </execution>
           <execution>

@@ -90,7 +90,7 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.13</version>
+            <version>0.8.16</version>
             <executions>
               <execution>
                 <id>agent</id>
@@ -173,7 +173,7 @@
         </plugins>
       </build>
       <properties>
-        <pitest.version>1.30.0</pitest.version>
+        <pitest.version>1.30.2</pitest.version>
         <pitest-junit5.version>1.2.3</pitest-junit5.version>
         <!-- -DtargetClasses=io.quorate.raft.Leader,io.quorate.raft.ReadRounds for some of them. -->
         <targetClasses>io.quorate.raft.*</targetClasses>

@@ -11,12 +11,13 @@ permissions:
 
 jobs:
   nightly:
-    runs-on: ubuntu-24.04 # It has Java 17, Maven, Docker, compose and Helm, so nothing needs root.
+    runs-on: ubuntu-24.04 # It has Docker, compose and Helm, so nothing needs root.
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: ./.github/actions/tools
       - run: .ci/nightly
       - if: failure()
         uses: actions/upload-artifact@v6

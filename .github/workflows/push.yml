@@ -18,6 +18,7 @@ jobs:
         with:
           fetch-depth: 0 # .ci/released builds the earlier releases from the history.
           persist-credentials: false
+      - uses: ./.github/actions/tools
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
@@ -30,6 +31,9 @@ jobs:
           docker run --rm --init --privileged --cgroupns host \
             --volume /var/lib/docker --volume /tmp --volume /dev:/dev \
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
+            --volume "$JAVA_HOME:/opt/java:ro" --volume "$RUNNER_TEMP/maven:/opt/maven:ro" \
+            --volume "$(npm prefix --global):/opt/node:ro" \
+            --env PATH=/opt/java/bin:/opt/maven/bin:/opt/node/bin:/usr/local/bin:/usr/sbin:/usr/bin \
             --volume "$PWD:/quorate" --workdir /quorate \
             --env LANG=C.UTF-8 --env NO_CGROUP_V1=1 \
             buildpack-deps:bookworm .ci/run

@@ -10,7 +10,7 @@ permissions: {}
 jobs:
   # The build runs the code of many libraries, so it gets no token that can write.
   build:
-    runs-on: ubuntu-24.04 # It has Java 17, Maven, Docker, compose and Helm.
+    runs-on: ubuntu-24.04 # It has Docker, compose and Helm.
     timeout-minutes: 360
     permissions:
       contents: read
@@ -18,6 +18,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: ./.github/actions/tools
       - run: tools/release "${GITHUB_REF_NAME#v}" "$RUNNER_TEMP/release"
         env:
           IMAGE_NAME: ${{ vars.IMAGE_NAME }}

@@ -1,9 +1,7 @@
-# Debian's Java is too old for Apicurio Registry. The others run Confluent's serializers.
+# These run Confluent's serializers for Python.
 channels:
   - conda-forge
 dependencies:
-  - openjdk=21
-  - nodejs=24
   - python-confluent-kafka=2.14.0
   - attrs
   - authlib

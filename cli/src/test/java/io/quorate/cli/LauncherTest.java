@@ -54,7 +54,7 @@ class LauncherTest {
         Files.createDirectories(home.resolve("lib"));
         Files.createFile(home.resolve("lib/quorate-cli.jar"));
         Files.createDirectories(home.resolve("jdk/bin"));
-        Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"17.0.1\"\n");
+        Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
         // The copy sees the machine that a test describes.
         launcher = Files.writeString(
                 home.resolve("bin/quorate"),
@@ -408,9 +408,9 @@ class LauncherTest {
     @Test
     @DisplayName("uses the class archive only for the jars, place and Java that it was made for")
     void archive() throws Exception {
-        Path archive = home.resolve("lib/quorate-java-17.0.1.jsa");
+        Path archive = home.resolve("lib/quorate-java-25.0.1.jsa");
         String option = "-XX:SharedArchiveFile=" + archive;
-        assertEquals(0, run(Map.of("QUORATE_CDS", "create"), "training").exitCode());
+        assertEquals(0, run(Map.of("QUORATE_CDS", "classes"), "training").exitCode());
         assertTrue(run(Map.of(), "version").lines().contains(option));
         assertTrue(run(Map.of(), "server").lines().contains(option));
         assertFalse(run(Map.of("QUORATE_CDS", "off"), "version").lines().contains(option));
@@ -418,15 +418,13 @@ class LauncherTest {
         Files.writeString(home.resolve("lib/quorate.jars"), "other\n");
         assertFalse(run(Map.of("QUORATE_CDS", "auto"), "server").lines().contains(option));
         Files.delete(home.resolve("lib/quorate.jars"));
-        Files.writeString(home.resolve("jdk/release"), "JAVA_RUNTIME_VERSION=\"17.0.1+2\"\nJAVA_VERSION=\"17.0.1\"\n");
+        Files.writeString(home.resolve("jdk/release"), "JAVA_RUNTIME_VERSION=\"25.0.1+2\"\nJAVA_VERSION=\"25.0.1\"\n");
         assertFalse(run(Map.of(), "version").lines().contains(option), "made by another build of Java");
     }
 
     @Test
-    @DisplayName(
-            "on Java 25 gives servers the trained cache in place of the archive, unless an option or a newer jar forbids it")
+    @DisplayName("gives servers the trained cache in place of the archive, unless an option or a newer jar forbids it")
     void cache() throws Exception {
-        Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
         String cache = "-XX:AOTCache=" + home.resolve("lib/quorate-java-25.0.1.aot");
         String archive = "-XX:SharedArchiveFile=" + home.resolve("lib/quorate-java-25.0.1.jsa");
         String outdated = "-Dquorate.aot=outdated";
@@ -449,10 +447,8 @@ class LauncherTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({"create,--load", "brief,--brief"})
-    @DisplayName("on Java 25 trains the cache under the full load, unless it is told to be brief")
+    @DisplayName("trains the cache under the full load, unless it is told to be brief")
     void training(String mode, String load) throws Exception {
-        Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"25.0.1\"\n");
-
         assertEquals(0, run(Map.of("QUORATE_CDS", mode), "training").exitCode());
 
         String arguments = Files.readString(home.resolve("lib/quorate-java-25.0.1.aot"));
@@ -482,7 +478,7 @@ class LauncherTest {
     void ownArchive() throws Exception {
         Path cache = Files.createDirectory(home.resolve("ca che"));
         Map<String, String> environment = Map.of("XDG_CACHE_HOME", cache.toString());
-        String option = "-XX:SharedArchiveFile=" + cache.resolve("quorate" + home + "/lib/java-17.0.1.jsa");
+        String option = "-XX:SharedArchiveFile=" + cache.resolve("quorate" + home + "/lib/java-25.0.1.jsa");
 
         run(environment, "version");
         assertEquals(List.of(), files(cache), "in a source tree, the build makes the archive");
@@ -498,30 +494,20 @@ class LauncherTest {
         assertTrue(run(environment, "version").lines().contains(option));
     }
 
-    @Test
-    @Timeout(60)
-    @DisplayName(
-            "runs a release from copies of its jars if its path has a space, since Java 17 archives no classes there")
-    void directoryWithSpace() throws Exception {
-        Path release = home.resolve("my programs");
-        Files.createDirectories(release.resolve("lib"));
-        Files.createFile(release.resolve("lib/quorate-cli.jar"));
-        Files.writeString(release.resolve("lib/quorate.jars"), "123\n");
-        launcher = Files.copy(
-                LAUNCHER, Files.createDirectory(release.resolve("bin")).resolve("quorate"));
-        Path cache = Files.createDirectory(home.resolve("cache"));
-        Map<String, String> environment = Map.of("XDG_CACHE_HOME", cache.toString());
-        Path copy = cache.resolve("quorate/jars-123/quorate-cli.jar");
+    @ParameterizedTest
+    @CsvSource({"1.8.0_452", "17.0.1", "24"})
+    @DisplayName("refuses a Java before 25, and names both versions")
+    void oldJava(String version) throws Exception {
+        Files.writeString(home.resolve("jdk/release"), "JAVA_VERSION=\"" + version + "\"\n");
 
-        assertTrue(run(environment, "version")
-                .lines()
-                .contains(release.resolve("lib/quorate-cli.jar").toString()));
-        Ran ran = run(environment, "server");
-        while (ran.lines().stream().noneMatch(line -> line.startsWith("-XX:SharedArchiveFile="))) {
-            ran = run(environment, "server");
-        }
+        Ran ran = run(Map.of(), "version");
 
-        assertTrue(ran.lines().contains(copy.toString()), () -> "not from " + copy);
+        assertEquals(1, ran.exitCode());
+        assertEquals(
+                List.of(
+                        "error[OLD_JAVA]: " + home.resolve("jdk/bin/java") + " is Java " + version,
+                        "hint: Quorate needs Java 25 or newer: point JAVA_HOME at one"),
+                ran.lines());
     }
 
     private static List<Path> files(Path directory) throws IOException {

@@ -196,7 +196,6 @@ class ReleaseCommandTest {
                 END
                 echo 'echo "$*" >>"$NOTES/docker"' >>bin/docker
                 echo 'touch "$4/quorate-1.2.3.tgz"' >>bin/helm
-                cp bin/docker bin/javac # Otherwise the checks might install one.
                 export NOTES=$PWD PATH=$PWD/bin:$PATH
                 cd clone
                 tools/release\s""".replace("DURING_CHECKS", duringChecks) + arguments);

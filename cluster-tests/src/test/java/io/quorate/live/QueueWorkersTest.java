@@ -230,11 +230,7 @@ class QueueWorkersTest {
     }
 
     private QuorateProcess startWorkers(int first) {
-        List<String> java = Programs.jvm(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                QueueWorkers.class.getName());
+        List<String> java = Programs.jvm("-cp", System.getProperty("java.class.path"), QueueWorkers.class.getName());
         QuorateProcess process = QuorateProcess.start(java, Map.of(), workersLog, workersLog, arguments(first, hold));
         workers.add(process);
         Await.slowly(

@@ -314,7 +314,7 @@ class SingleSignOnTest {
     @DisplayName("lets librdkafka in with its own OIDC settings")
     void librdkafka() {
         runs(
-                "python",
+                Programs.file("kafka-drivers/target/conda/bin/python"),
                 Programs.file("kafka-drivers/oidc.py"),
                 NODES.get(1).get("kafka.listen"),
                 authority.toString(),
@@ -378,8 +378,8 @@ class SingleSignOnTest {
     }
 
     private static void runs(String program, String... arguments) {
-        List<String> launcher = List.of(Programs.file("kafka-drivers/target/conda/bin/" + program));
-        succeeded(QuorateProcess.run(launcher, directory, Map.of("no_proxy", "*"), Duration.ofMinutes(3), arguments));
+        succeeded(QuorateProcess.run(
+                List.of(program), directory, Map.of("no_proxy", "*"), Duration.ofMinutes(3), arguments));
     }
 
     private static String succeeded(Outcome outcome) {

@@ -214,10 +214,10 @@ class SurroundingsTest {
         String nativeTls = "with BoringSSL";
         Cell nowhere = new Trial(SurroundingsTrials::temporaryDirectoryComesLate)
                 .says(
-                        "WARN.*snappy.*zstd.*noexec",
-                        "status: .*snappy.*zstd.*Read-only.*noexec.*TMPDIR",
-                        "command: .*snappy.*noexec",
-                        "HTTP: (?s).*snappy.*noexec");
+                        "WARN.*zstd.*noexec",
+                        "status: .*zstd.*Read-only.*noexec.*TMPDIR",
+                        "command: .*zstd.*noexec",
+                        "HTTP: (?s).*zstd.*noexec");
         return List.of(
                 new Row(
                         "the data directory",

@@ -251,12 +251,12 @@ final class SurroundingsTrials {
                 Tmpfs data = Tmpfs.mount(node.file("data"), "size=2g,noexec")) {
             node.set("data.dir", data.path()).variable("HOME", temporary.path());
             startWithAllCodecs(node.temporaryDirectory(temporary.path()));
-            String status = node.awaitAnswer("snappy", "cluster", "status").replace('\n', ' ');
+            String status = node.awaitAnswer("zstd", "cluster", "status").replace('\n', ' ');
             Outcome command = node.quorateBeside("read", TOPIC);
             assertEquals(2, command.exitCode(), command::toString);
             String said = "status: " + status + "\ncommand: " + command.errors() + "\nHTTP: " + readOverHttp(node);
             temporary.remount("rw");
-            awaitSilence(node, "snappy");
+            awaitSilence(node, "zstd");
             return said + readAllCodecs(node);
         }
     }

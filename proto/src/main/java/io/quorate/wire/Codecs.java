@@ -38,11 +38,12 @@ final class Codecs {
     }
 
     private static String needsOf(Compression compression) {
-        String directory = ", and a directory for its native code that is writable and not mounted noexec;"
-                + " if java.io.tmpdir is not such a directory, set TMPDIR for the quorate command, or start Java with -D";
         return switch (compression) {
-            case SNAPPY -> "the library org.xerial.snappy:snappy-java" + directory + "org.xerial.snappy.tempdir=DIR";
-            case ZSTD -> "the library com.github.luben:zstd-jni" + directory + "ZstdTempFolder=DIR";
+            case SNAPPY -> "the library org.xerial.snappy:snappy-java";
+            case ZSTD ->
+                "the library com.github.luben:zstd-jni, and a directory for its native code that is writable and not"
+                        + " mounted noexec; if java.io.tmpdir is not such a directory, set TMPDIR for the quorate command,"
+                        + " or start Java with -DZstdTempFolder=DIR";
             case LZ4 -> "the library at.yawk.lz4:lz4-java";
             case GZIP, NONE -> "a complete Java runtime";
         };

@@ -91,21 +91,15 @@ class CompressionTest {
     }
 
     @Test
-    @DisplayName("works with lz4 and gzip where native code cannot be unpacked, and names the cure for the others")
+    @DisplayName("works where native code cannot be unpacked, except with zstd, whose cure it names")
     void withoutNativeCode(@TempDir Path directory) throws IOException {
         String unusable = "-Djava.io.tmpdir=" + Files.createFile(directory.resolve("a-file"));
 
         String told = tryEachCodec(library -> true, unusable);
-        String cured = tryEachCodec(
-                library -> true, unusable, "-DZstdTempFolder=" + directory, "-Dorg.xerial.snappy.tempdir=" + directory);
+        String cured = tryEachCodec(library -> true, unusable, "-DZstdTempFolder=" + directory);
 
         assertLinesMatch(
-                List.of(
-                        "none works",
-                        "gzip works",
-                        ".*noexec.*-Dorg.xerial.snappy.tempdir=DIR.*",
-                        "lz4 works",
-                        ".*noexec.*-DZstdTempFolder=DIR.*"),
+                List.of("none works", "gzip works", "snappy works", "lz4 works", ".*noexec.*-DZstdTempFolder=DIR.*"),
                 told.lines().toList());
         assertEquals(5, cured.lines().filter(line -> line.endsWith(" works")).count(), cured);
     }

@@ -22,14 +22,6 @@ import java.util.Set;
 record NodeProcess(int id, Path configFile, Path log, String heap, List<String> jvmOptions) {
     private static final Set<String> LOGGING = Set.of("QUORATE_LOG_LEVEL", "QUORATE_LOGLEVEL", "QUORATE_LOG_FORMAT");
 
-    /**
-     * Java 22 and newer warn about native libraries, and Java 23 and newer about sun.misc.Unsafe, unless told
-     * otherwise.
-     */
-    private static final int WARNS_OF_NATIVE_ACCESS = 22;
-
-    private static final int WARNS_OF_UNSAFE = 23;
-
     /** As in bin/quorate: both compilers start later, and C2 inlines less. */
     private static final List<String> COMPILER_OPTIONS = List.of(
             "-XX:Tier3InvocationThreshold=1000",
@@ -66,7 +58,6 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
     }
 
     List<String> command() {
-        int javaVersion = Runtime.version().feature();
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx" + heap);
@@ -77,12 +68,8 @@ record NodeProcess(int id, Path configFile, Path log, String heap, List<String> 
         command.add("-Djava.locale.providers=SPI");
         command.add("-Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled");
         command.add("-Dio.grpc.netty.shaded.io.netty.jfr.enabled=false");
-        if (javaVersion >= WARNS_OF_NATIVE_ACCESS) {
-            command.add("--enable-native-access=ALL-UNNAMED");
-        }
-        if (javaVersion >= WARNS_OF_UNSAFE) {
-            command.add("--sun-misc-unsafe-memory-access=allow");
-        }
+        command.add("--enable-native-access=ALL-UNNAMED");
+        command.add("--sun-misc-unsafe-memory-access=allow");
         String archive = System.getProperty("quorate.cds");
         if (archive != null) {
             command.add("-XX:SharedArchiveFile=" + archive);

@@ -3,7 +3,6 @@ package io.quorate.cli.input;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import io.quorate.wire.text.JsonText;
 import java.io.ByteArrayOutputStream;
@@ -35,8 +34,7 @@ final class JsonObjects {
         /** @param parser must read the whole object */
         <T> T parse(Parser<T> parser) {
             JsonText text = new JsonText(json);
-            JsonReader reader = new JsonReader(text);
-            reader.setStrictness(Strictness.STRICT);
+            JsonReader reader = text.strictReader();
             try {
                 return parser.parse(reader, text);
             } catch (IOException malformed) {

@@ -71,7 +71,6 @@ class SchemaRegistryTest {
 
     private Driver start(Path directory) throws IOException {
         Driver registry = Driver.inProcess(Programs.jvm(
-                Programs.file("schema-registry/target/conda/bin/java"),
                 "-Djava.io.tmpdir=" + directory,
                 "-Dquarkus.http.host=127.0.0.1",
                 "-Dquarkus.http.port=" + ports.get(0),

@@ -65,7 +65,7 @@ final class Serializers {
 
     void exchangeRecords() throws IOException, InterruptedException {
         // Python has another name for the file of Confluent's decimal. JavaScript cannot load its own, and gets a copy.
-        exchangeRecords("python", "python", "serializers.py", "confluent/types/decimal.proto");
+        exchangeRecords("python", conda("python"), "serializers.py", "confluent/types/decimal.proto");
         exchangeRecords("javascript", "node", "serializers.js", "shop/decimal.proto");
     }
 
@@ -101,7 +101,7 @@ final class Serializers {
             Files.writeString(directory.resolve(file), text.replace(DECIMAL, decimal));
         }
         run(
-                "protoc",
+                conda("protoc"),
                 Stream.of(
                         "-I" + directory,
                         "--python_out=" + directory,
@@ -133,12 +133,15 @@ final class Serializers {
         return run(program, Stream.concat(start, written.stream()));
     }
 
+    private static String conda(String program) {
+        return Programs.file("schema-registry/target/conda/bin/" + program);
+    }
+
     private String run(String program, Stream<String> arguments) throws IOException, InterruptedException {
         Path out = directory.resolve("out.txt");
         Path err = directory.resolve("err.txt");
-        String file = Programs.file("schema-registry/target/conda/bin/" + program);
         ProcessBuilder command = new ProcessBuilder(
-                        Stream.concat(Stream.of(file), arguments).toList())
+                        Stream.concat(Stream.of(program), arguments).toList())
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile());
         command.environment().put("no_proxy", "*");

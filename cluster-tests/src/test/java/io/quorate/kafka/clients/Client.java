@@ -40,9 +40,9 @@ enum Client {
             case TOOLS -> process(Programs.java("kafka-tools", ToolsDriver.class.getName()), arguments);
             case KCAT -> script("/bin/bash", "kcat.sh", arguments);
             case PYTHON3_KAFKA -> script("/usr/bin/python3", "python3_kafka.py", arguments);
-            case CONFLUENT, CONFLUENT_KIP_848 -> script(conda("python"), "confluent.py", arguments);
-            case KAFKAJS -> script(conda("node"), "kafkajs.js", arguments);
-            case PLATFORMATIC -> script(conda("node"), "platformatic.js", arguments);
+            case CONFLUENT, CONFLUENT_KIP_848 -> script(python(), "confluent.py", arguments);
+            case KAFKAJS -> script("node", "kafkajs.js", arguments);
+            case PLATFORMATIC -> script("node", "platformatic.js", arguments);
         };
     }
 
@@ -72,12 +72,12 @@ enum Client {
         };
     }
 
-    private static String conda(String program) {
-        return "kafka-drivers/target/conda/bin/" + program;
+    private static String python() {
+        return Programs.file("kafka-drivers/target/conda/bin/python");
     }
 
     private static Driver script(String interpreter, String script, List<String> arguments) throws IOException {
-        return process(List.of(Programs.file(interpreter), Programs.file("kafka-drivers/" + script)), arguments);
+        return process(List.of(interpreter, Programs.file("kafka-drivers/" + script)), arguments);
     }
 
     private static Driver process(List<String> command, List<String> arguments) throws IOException {

@@ -90,18 +90,13 @@ public final class Programs {
     }
 
     private static List<String> java(List<Path> classPath, String mainClass) {
-        return jvm(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                "-cp",
-                joined(classPath),
-                mainClass);
+        return jvm("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", joined(classPath), mainClass);
     }
 
     /** The command for a JVM that lives for seconds, and spends most of them on loading classes. */
-    public static List<String> jvm(String java, String... arguments) {
+    public static List<String> jvm(String... arguments) {
         Stream<String> quick = Stream.of(
-                java,
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-Xms256m", // A small heap would need many collections to grow.
                 "-Xmx256m",

@@ -87,8 +87,8 @@ public final class Interleaving {
         if (one.getState() != Thread.State.BLOCKED) {
             return false;
         }
-        ThreadInfo now = THREADS.getThreadInfo(one.getId());
-        return now != null && now.getLockOwnerId() == other.getId();
+        ThreadInfo now = THREADS.getThreadInfo(one.threadId());
+        return now != null && now.getLockOwnerId() == other.threadId();
     }
 
     /** Waits for the second thread, and rethrows its failure. */

@@ -59,8 +59,8 @@ public enum NativeLibrary {
         List<String> faults = new ArrayList<>();
         Optional<String> place = find(faults);
         if (place.isEmpty() && this == SNAPPY) {
-            // Its classes would fail for the life of the process. The others can try again, or do without.
-            throw new LinkageError(describe(faults));
+            // It would fall back to its Java code by itself, but print a stack trace first.
+            System.setProperty(properties + "purejava", "true");
         }
         return place.isEmpty() || faults.isEmpty() ? loader.get() : loadIn(Path.of(place.get()), loader);
     }
@@ -68,7 +68,9 @@ public enum NativeLibrary {
     /** Says why no directory can hold the library now; empty if one can. Blocks. */
     public synchronized Optional<String> problem() {
         List<String> faults = new ArrayList<>();
-        return isLeftAlone() || find(faults).isPresent() ? Optional.empty() : Optional.of(describe(faults));
+        return isLeftAlone() || find(faults).isPresent()
+                ? Optional.empty()
+                : Optional.of("no directory can hold native code: " + String.join(", ", faults));
     }
 
     private boolean isLeftAlone() {
@@ -89,10 +91,6 @@ public enum NativeLibrary {
             faults.add(place + ": " + fault.get());
         }
         return Optional.empty();
-    }
-
-    private static String describe(List<String> faults) {
-        return "no directory can hold native code: " + String.join(", ", faults);
     }
 
     private Optional<String> faultOf(String place) {

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.wire.text;
 
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
 import java.io.Reader;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Feeds a text to Gson so that objects, arrays and numbers can be taken as they are written. Gson tells no positions, but
@@ -10,6 +13,9 @@ import java.io.Reader;
  *
  * <p>Gson refuses some long numbers, such as 10^70 in digits. So it gets only their first digits to check, and callers
  * take each number from {@link #lastNumber}.
+ *
+ * <p>At the end of a string, a strict Gson refuses half of a surrogate pair. But callers keep bytes in such halves, or refuse
+ * them in their own words. So Gson gets the closing quote of such a string alone, and is less strict for that one character.
  */
 public final class JsonText extends Reader {
     private static final String SPACE = " \t\r\n\uFEFF";
@@ -29,6 +35,11 @@ public final class JsonText extends Reader {
     private boolean inString;
     private boolean escaped;
 
+    /** Whether the open string has a surrogate, or an escape that may be one. */
+    private boolean mayHaveSurrogate;
+
+    private @Nullable JsonReader reader;
+
     /** The digits in a row that were read last, and the position behind the last digit outside of a string. */
     private int digits;
 
@@ -38,8 +49,19 @@ public final class JsonText extends Reader {
         this.text = text;
     }
 
+    /** Returns a reader for the next value. It replaces the reader that was returned last. */
+    public JsonReader strictReader() {
+        reader = new JsonReader(this);
+        reader.setStrictness(Strictness.STRICT);
+        return reader;
+    }
+
     @Override
     public int read(char[] buffer, int offset, int length) {
+        boolean isQuoteAlone = isAtEndOfSurrogates();
+        if (reader != null) {
+            reader.setStrictness(isQuoteAlone ? Strictness.LEGACY_STRICT : Strictness.STRICT);
+        }
         int count = 0;
         while (count < length && position < text.length()) {
             char next = text.charAt(position++);
@@ -47,15 +69,21 @@ public final class JsonText extends Reader {
             if (digits <= SAFE_DIGITS) {
                 buffer[offset + count++] = next;
             }
-            if (!inString && (next == ',' || next == '{' || next == '}' || next == '[' || next == ']')) {
+            boolean isPunctuation = next == ',' || next == '{' || next == '}' || next == '[' || next == ']';
+            if ((!inString && isPunctuation) || isQuoteAlone || isAtEndOfSurrogates()) {
                 break;
             }
         }
         return count == 0 && length > 0 ? -1 : count;
     }
 
+    private boolean isAtEndOfSurrogates() {
+        return mayHaveSurrogate && !escaped && position < text.length() && text.charAt(position) == '"';
+    }
+
     private void follow(char next) {
         inString ^= next == '"' && !escaped;
+        mayHaveSurrogate = inString && (mayHaveSurrogate || Character.isSurrogate(next) || (escaped && next == 'u'));
         escaped = next == '\\' && !escaped;
         if (!inString && next >= '0' && next <= '9') {
             digits++;

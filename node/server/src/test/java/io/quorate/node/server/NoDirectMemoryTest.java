@@ -40,8 +40,7 @@ class NoDirectMemoryTest {
                         "-XX:MaxDirectMemorySize=96m",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
-                        // As in bin/quorate. Java 17 does not know the second flag.
-                        "-XX:+IgnoreUnrecognizedVMOptions",
+                        // As in bin/quorate.
                         "--sun-misc-unsafe-memory-access=allow",
                         "-cp",
                         System.getProperty("java.class.path"),

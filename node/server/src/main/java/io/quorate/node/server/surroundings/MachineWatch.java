@@ -92,11 +92,11 @@ public final class MachineWatch {
     }
 
     private void checkNativeCode() {
-        Optional<String> problem = NativeLibrary.ZSTD.problem().or(NativeLibrary.SNAPPY::problem);
+        Optional<String> problem = NativeLibrary.ZSTD.problem();
         problem.ifPresentOrElse(
                 why -> warnings.raise(
                         NATIVE_CODE,
-                        "cannot load snappy and zstd, which HTTP readers and searches need for such batches, because "
+                        "cannot load zstd, which HTTP readers and searches need for such batches, because "
                                 + why + "; make one of them writable and mount it without noexec, or name another"
                                 + " in TMPDIR"),
                 () -> warnings.clear(NATIVE_CODE));

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.http.json;
 
-import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
@@ -60,13 +59,7 @@ public final class JsonInput {
                             : "is not UTF-8; convert it, or send bytes as valueBase64");
         }
         text = new JsonText(body.toStringUtf8());
-        json = strictReaderOf(text);
-    }
-
-    private static JsonReader strictReaderOf(JsonText text) {
-        JsonReader reader = new JsonReader(text);
-        reader.setStrictness(Strictness.STRICT);
-        return reader;
+        json = text.strictReader();
     }
 
     /** Reads one JSON object. An empty body counts as an empty object. */
@@ -99,7 +92,7 @@ public final class JsonInput {
         for (int index = 0; input.text.skipSpace(); index++) {
             String place = list.name() + "[" + index + "]";
             input.firstLine = input.text.line();
-            input.json = strictReaderOf(input.text);
+            input.json = input.text.strictReader();
             try {
                 input.count(place);
                 list.put(message, input.value(list, message, place));
