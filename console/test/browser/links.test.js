@@ -51,11 +51,14 @@ describe('a link', () => {
     const link = {
       name: 'old', sourceClusterId: markup('cluster'), selection: {allTopics: true, topics: [], prefixes: [], excludedTopics: ['x'.repeat(249)]},
       maxBytesPerSecond: '1048576', copiedUntilMs: String(Date.now() - 7_300_000), troubles: [markup('trouble')], offsetsBehind: '9007199254740993',
-      remainingMs: '600000', groups: 2,
+      remainingMs: '600000', groups: 2, uncoveredTopics: 2,
       topics: [topic('a', 'PROMOTED', '1000000009', '9'), topic('b', 'COPYING', '0', '9007199254740993'), topic('c'.repeat(249), 'HALTED', '5', '-1')],
     };
     await page.route('**/v1/links/old', route => route.fulfill({json: {link}}));
+    await page.route('**/v1/links', route => route.fulfill({json: {links: [{...link, topics: []}]}}));
 
+    await page.goto(`${cluster.address}#/links`);
+    await see(table(page, 'Links'), '2 h ago; not for 2 topics copying or halted');
     await page.goto(`${cluster.address}#/links/old`);
 
     await see(valueOf(page, 'Copied until'), '2 h ago');

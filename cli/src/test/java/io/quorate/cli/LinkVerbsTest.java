@@ -166,7 +166,7 @@ class LinkVerbsTest {
                 .setSourceNextOffset(-1);
         assertSays("copied until  not known", run("describe old").out());
         assertSays(
-                "\"copiedUntil\":null,\"offsetsBehind\":0,\"remainingMs\":null",
+                "\"copiedUntil\":null,\"uncoveredTopics\":0,\"offsetsBehind\":0,\"remainingMs\":null",
                 run("list -o json").out());
 
         link.setCopiedUntilMs(1_000).setOffsetsBehind(7).setRemainingMs(300_000).addTroubles(HOSTILE);
@@ -190,8 +190,7 @@ class LinkVerbsTest {
         link.setCopiedUntilMs(1_000);
         assertSays(" ago)\n", run("describe old").out());
 
-        link.addTopicsBuilder().setName("new").setState(LinkedTopic.State.STATE_COPYING);
-        link.addTopicsBuilder().setName("stuck").setState(LinkedTopic.State.STATE_HALTED);
+        link.setUncoveredTopics(2);
 
         assertSays("; not for 2 topics copying or halted", run("describe old").out());
         assertSays("; not for 2 topics copying or halted", run("list").out());

@@ -97,9 +97,7 @@ final class LinkOutput {
     }
 
     private static String copiedUntil(LinkInfo link, Instant now) {
-        long uncovered = link.topics().stream()
-                .filter(topic -> topic.state() == LinkInfo.State.COPYING || topic.state() == LinkInfo.State.HALTED)
-                .count();
+        int uncovered = link.uncoveredTopics();
         String except =
                 uncovered == 0 ? "" : "; not for " + Confirmation.count(uncovered, "topic") + " copying or halted";
         return link.copiedUntil()
@@ -162,6 +160,8 @@ final class LinkOutput {
                 config.standby(),
                 "copiedUntil",
                 link.copiedUntil().map(Instant::toString).orElse(null),
+                "uncoveredTopics",
+                link.uncoveredTopics(),
                 "offsetsBehind",
                 link.offsetsBehind(),
                 "remainingMs",

@@ -127,7 +127,16 @@ class TwoClustersTest {
         var linked = new LinkInfo.Topic(
                 topic, state, List.of(new LinkInfo.Partition(promotedAt, OptionalLong.empty(), List.of())));
         var link = new LinkInfo(
-                "old", "verbs", LinkConfig.NONE, Optional.empty(), List.of(), 0, Optional.empty(), 0, List.of(linked));
+                "old",
+                "verbs",
+                LinkConfig.NONE,
+                Optional.empty(),
+                0,
+                List.of(),
+                0,
+                Optional.empty(),
+                0,
+                List.of(linked));
         return new Verification(here, source, PATIENCE, pause)
                 .run(List.of(topic), () -> link)
                 .lines();

@@ -89,6 +89,7 @@ public final class LinkInfo {
     private final String sourceClusterId;
     private final LinkConfig config;
     private final Optional<Instant> copiedUntil;
+    private final int uncoveredTopics;
     private final List<String> troubles;
     private final long offsetsBehind;
     private final Optional<Duration> remaining;
@@ -100,6 +101,7 @@ public final class LinkInfo {
             String sourceClusterId,
             LinkConfig config,
             Optional<Instant> copiedUntil,
+            int uncoveredTopics,
             List<String> troubles,
             long offsetsBehind,
             Optional<Duration> remaining,
@@ -109,6 +111,7 @@ public final class LinkInfo {
         this.sourceClusterId = sourceClusterId;
         this.config = config;
         this.copiedUntil = copiedUntil;
+        this.uncoveredTopics = uncoveredTopics;
         this.troubles = List.copyOf(troubles);
         this.offsetsBehind = offsetsBehind;
         this.remaining = remaining;
@@ -131,6 +134,11 @@ public final class LinkInfo {
     /** The FOLLOWING topics and their groups have all that the source had committed by this time; empty if unknown. */
     public Optional<Instant> copiedUntil() {
         return copiedUntil;
+    }
+
+    /** The number of COPYING and HALTED topics, for which that time does not hold. */
+    public int uncoveredTopics() {
+        return uncoveredTopics;
     }
 
     /** The problems that an operator must look at. Each names its cure. */

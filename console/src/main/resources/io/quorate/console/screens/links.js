@@ -50,6 +50,9 @@ const isLate = described => !isKnown(described) || age(described) >= LATE_MS;
 const copiedUntil = described => (isKnown(described) ? ago(age(described)) : 'not known');
 
 /** @param {Link} described */
+const exception = ({uncoveredTopics}) => (uncoveredTopics > 0 ? `; not for ${plural(uncoveredTopics, 'topic')} copying or halted` : '');
+
+/** @param {Link} described */
 const timeLeft = ({remainingMs}) => (remainingMs === '0' ? none : `about ${duration(remainingMs)}`);
 
 /** @param {Link} described */
@@ -64,7 +67,7 @@ const linkTable = rows => table({
   columns: [
     {title: 'Link', cell: ({name}) => html`<a class="name" href=${link(['links', name])}>${name}</a>`},
     {title: 'State', look: 'beside', cell: state},
-    {title: 'Copied until', cell: copiedUntil},
+    {title: 'Copied until', cell: each => copiedUntil(each) + (isKnown(each) ? exception(each) : '')},
     {title: 'Offsets behind', kind: 'number', cell: each => count(each.offsetsBehind)},
     {title: 'Time left', kind: 'number', cell: timeLeft},
     {title: 'Source', look: 'minor', cell: each => html`<div class="bounded">${each.sourceClusterId}</div>`},
@@ -88,12 +91,10 @@ function linkScreen(name) {
 
 /** @param {Link} described */
 function progress(described) {
-  const inState = (/** @type {Topic['state']} */ wanted) => described.topics.filter(topic => topic.state === wanted).length;
-  const [copying, halted] = [inState('STATE_COPYING'), inState('STATE_HALTED')];
-  const except = copying + halted > 0 ? `; not for ${plural(copying + halted, 'topic')} copying or halted` : '';
+  const copying = described.topics.filter(topic => topic.state === 'STATE_COPYING').length;
   const lacksEnds = described.topics.some(topic => isCopied(topic) && behind(topic) === undefined);
   return figures([
-    {label: 'Copied until', value: copiedUntil(described), note: isKnown(described) ? `${moment(described.copiedUntilMs)}${except}` : '', tone: isLate(described) ? 'warn' : undefined},
+    {label: 'Copied until', value: copiedUntil(described), note: isKnown(described) ? `${moment(described.copiedUntilMs)}${exception(described)}` : '', tone: isLate(described) ? 'warn' : undefined},
     {label: 'Topics in their first copy', value: html`${count(copying)}<small>of ${count(described.topics.length)}</small>`},
     {label: 'Offsets behind', value: count(described.offsetsBehind), note: lacksEnds ? 'as far as the ends are known' : ''},
     {label: 'Time left', value: timeLeft(described), note: 'at the recent rate'},

@@ -250,6 +250,7 @@ public final class LinkCalls implements Links {
                 Optional.of(link.getCopiedUntilMs())
                         .filter(millis -> millis > 0)
                         .map(Instant::ofEpochMilli),
+                link.getUncoveredTopics(),
                 link.getTroublesList(),
                 link.getOffsetsBehind(),
                 Optional.of(link.getRemainingMs()).filter(millis -> millis > 0).map(Duration::ofMillis),

@@ -244,7 +244,14 @@ final class LinkStatus {
                 .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)
                 .setGroups(groups);
         topics.forEach(topic -> description.addTopics(describe(topic, link.getFenced(), troubles)));
-        return description.addAllTroubles(troubles.toList()).build();
+        long uncovered = description.getTopicsList().stream()
+                .map(LinkedTopic::getState)
+                .filter(state -> state == LinkedTopic.State.STATE_COPYING || state == LinkedTopic.State.STATE_HALTED)
+                .count();
+        return description
+                .setUncoveredTopics((int) uncovered)
+                .addAllTroubles(troubles.toList())
+                .build();
     }
 
     /** The queues that could not get back a topic which a reversal has copied anew. */

@@ -135,6 +135,7 @@ class LinkTest {
 
         LinkDescription link = linked.describe();
         assertEquals(State.STATE_COPYING, stateOf(link, "orders"));
+        assertEquals(1, linked.listed().getUncoveredTopics());
         assertEquals(160, (double) link.getOffsetsBehind(), 25);
         assertEquals(17_000, (double) link.getRemainingMs(), 8_000);
     }
@@ -339,6 +340,7 @@ class LinkTest {
         LinkDescription link = linked.await("the halt", now -> stateOf(now, "orders") == State.STATE_HALTED);
         assertHas(link.getTroublesList().toString(), trouble);
         assertHas(link.getTroublesList().toString(), "loses the records that the source lacks");
+        assertEquals(1, linked.listed().getUncoveredTopics());
     }
 
     @Test

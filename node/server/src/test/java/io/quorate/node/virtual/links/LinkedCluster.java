@@ -159,6 +159,12 @@ final class LinkedCluster {
                 .value();
     }
 
+    LinkDescription listed() {
+        return this.<List<LinkDescription>>ask((links, answer) -> links.list(answer))
+                .value()
+                .getFirst();
+    }
+
     /** Empty if this cluster has no link. */
     Optional<LinkDescription> find() {
         Answer<LinkDescription> link = ask((links, answer) -> links.describe(LINK, answer));
