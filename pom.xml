@@ -86,6 +86,10 @@
       -Xep:FutureReturnValueIgnored:OFF
       <!-- It takes every lambda and every list for mutable. -->
       -Xep:ImmutableEnumChecker:OFF
+      <!-- It reports List.of() for an empty result beside a new list, and its cure is a copy. -->
+      -Xep:MixedMutabilityReturnType:OFF
+      <!-- Their cures are a comment, an annotation of Error Prone, and speed where none is needed. -->
+      -Xep:ListRemoveAmbiguous:OFF -Xep:AnnotateFormatMethod:OFF -Xep:BoxingComparator:OFF
     </quorate.error-prone>
     <quorate.error-prone.tests>
       <!-- Tests may hand over null to see what happens. -->
@@ -94,6 +98,8 @@
       -Xep:SynchronizeOnNonFinalField:OFF
       <!-- Only loopback addresses. -->
       -Xep:AddressSelection:OFF
+      <!-- Only JUnit calls a test, whose parameters may have private types. -->
+      -Xep:ExposedPrivateType:OFF
     </quorate.error-prone.tests>
 
     <!-- Found from every module, since .mvn marks the root. -->

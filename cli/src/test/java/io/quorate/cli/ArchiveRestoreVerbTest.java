@@ -42,7 +42,7 @@ class ArchiveRestoreVerbTest {
     @Timeout(120)
     static void archive() throws IOException, InterruptedException {
         Path archive = Files.createDirectory(directory.resolve("archive"));
-        try (QuorateServer unused = OneNode.start(
+        try (QuorateServer _ = OneNode.start(
                 directory, Map.of("QUORATE_ARCHIVE_URL", archive.toString(), "QUORATE_ARCHIVE_INTERVAL_MS", "100"))) {
             while (cli().run("archive", "restore", "archive", "new", "--dry-run")
                             .exitCode()

@@ -10,6 +10,7 @@ import io.quorate.cli.base.Access;
 import io.quorate.cli.base.Bootstrap;
 import io.quorate.cli.base.CliContext;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -115,7 +116,7 @@ class ContextsTest {
     @DisplayName("in an encoding that it does not declare is refused, so that no change saves garbled paths:")
     void encoding(String charset) throws Exception {
         Path file = directory.resolve("contexts.json");
-        Files.write(file, Files.readString(file).replace("alice", "jürgen").getBytes(charset));
+        Files.write(file, Files.readString(file).replace("alice", "jürgen").getBytes(Charset.forName(charset)));
 
         assertTrue(run("context use --none").err().contains("save it as UTF-8"));
     }

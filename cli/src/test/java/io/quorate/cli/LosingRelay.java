@@ -26,7 +26,7 @@ final class LosingRelay implements AutoCloseable {
     }
 
     void leadTo(int nodePort) {
-        var unused = threads.submit(() -> {
+        var _ = threads.submit(() -> {
             while (true) {
                 Socket client = listener.accept();
                 Socket node = new Socket(LOOPBACK, nodePort);

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.client.security.NewUser;
 import io.quorate.client.security.SecurityAdmin;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,8 @@ class CredentialsTest {
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
     @DisplayName("are read without the byte order mark and line end of an editor, but with their spaces:")
     void encodings(String charset) throws IOException {
-        Path file = Files.write(directory.resolve("secret"), "\uFEFF pä:ss \r\n \t\r\n".getBytes(charset));
+        Path file =
+                Files.write(directory.resolve("secret"), "\uFEFF pä:ss \r\n \t\r\n".getBytes(Charset.forName(charset)));
 
         assertEquals(" pä:ss ", Credentials.secretIn(file));
     }

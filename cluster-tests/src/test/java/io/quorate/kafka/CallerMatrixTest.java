@@ -632,6 +632,7 @@ class CallerMatrixTest {
 
         @Test
         @DisplayName("takes only its own protocol, hides names, and follows a revocation")
+        @SuppressWarnings("JUnitMethodInvoked") // The same tests, with another protocol.
         void logins() throws Exception {
             ownProtocolOnly();
             hidesNames();

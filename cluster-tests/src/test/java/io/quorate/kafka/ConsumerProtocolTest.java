@@ -75,6 +75,7 @@ class ConsumerProtocolTest {
                 new ByteArrayDeserializer());
     }
 
+    @SuppressWarnings("ReferenceEquality") // A member is not compared with itself.
     private static void pollUntil(BooleanSupplier done, KafkaConsumer<?, ?> one, KafkaConsumer<?, ?> other) {
         long deadline = System.nanoTime() + Duration.ofSeconds(40).toNanos();
         while (!done.getAsBoolean()) {

@@ -244,7 +244,7 @@ final class EveryProtocol implements AutoCloseable {
     }
 
     private void append(AppendRequest.Builder request) {
-        var unused = grpc.append(request.build());
+        var _ = grpc.append(request.build());
     }
 
     private void writeInJava(List<Content> records) throws InterruptedException, ExecutionException {

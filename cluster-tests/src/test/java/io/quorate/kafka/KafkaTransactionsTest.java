@@ -323,7 +323,7 @@ class KafkaTransactionsTest {
     private void send(KafkaProducer<String, String> producer, String value) {
         producer.beginTransaction();
         for (int partition = 0; partition < 2; partition++) {
-            var unused = producer.send(new ProducerRecord<>(name, partition, null, value));
+            var _ = producer.send(new ProducerRecord<>(name, partition, null, value));
         }
         producer.flush();
     }

@@ -158,7 +158,7 @@ public final class RawFetch {
             LogServiceGrpc.LogServiceBlockingStub leader = LogServiceGrpc.newBlockingStub(
                     channels.to(cluster.leader(topic, partition).address()));
             for (byte[] batch : batches) {
-                var unused = leader.append(AppendRequest.newBuilder()
+                var _ = leader.append(AppendRequest.newBuilder()
                         .setTopic(topic)
                         .setPartition(partition)
                         .setBatch(ByteString.copyFrom(batch))

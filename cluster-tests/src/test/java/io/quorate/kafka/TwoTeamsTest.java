@@ -120,14 +120,13 @@ class TwoTeamsTest {
         AtomicLong bytes = new AtomicLong();
         CompletableFuture<Exception> full = new CompletableFuture<>();
         while (!full.isDone()) {
-            Future<?> unused =
-                    producer.send(new ProducerRecord<>("greedy.0", new byte[RECORD_BYTES]), (stored, failure) -> {
-                        if (failure == null) {
-                            bytes.addAndGet((long) REPLICAS * RECORD_BYTES);
-                        } else if (failure instanceof NotEnoughReplicasException) {
-                            full.complete(failure);
-                        }
-                    });
+            Future<?> _ = producer.send(new ProducerRecord<>("greedy.0", new byte[RECORD_BYTES]), (stored, failure) -> {
+                if (failure == null) {
+                    bytes.addAndGet((long) REPLICAS * RECORD_BYTES);
+                } else if (failure instanceof NotEnoughReplicasException) {
+                    full.complete(failure);
+                }
+            });
         }
         producer.flush();
         String message = full.join().getMessage();

@@ -131,7 +131,7 @@ record KafkaList(ApiMessageType api, short version, String path) {
             } else if (element.isPresent()) {
                 writeList(type, element.get(), name, at);
             } else {
-                fields += type == Type.UUID ? 2 : type == Type.FLOAT64 ? 0 : 1;
+                fields += Type.UUID.equals(type) ? 2 : Type.FLOAT64.equals(type) ? 0 : 1;
                 type.write(bytes, valueOf(((Type.DocumentedType) type).typeName(), name));
             }
         }

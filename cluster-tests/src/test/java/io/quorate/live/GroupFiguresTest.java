@@ -90,7 +90,7 @@ class GroupFiguresTest {
     }
 
     private void note(String name, long millis) {
-        pauses.computeIfAbsent(name, unused -> new ArrayList<>()).add(millis);
+        pauses.computeIfAbsent(name, _ -> new ArrayList<>()).add(millis);
     }
 
     private void rebalance(LiveCluster cluster, QuorateClient client) {

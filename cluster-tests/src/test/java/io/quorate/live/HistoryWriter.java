@@ -117,7 +117,7 @@ final class HistoryWriter implements AutoCloseable {
     <T> T dieInCommit(Supplier<T> event) {
         Driver doomed = driver;
         // The question fails when the driver is killed.
-        var unused = CompletableFuture.runAsync(() -> doomed.ask("commit"), task -> new Thread(task, name).start());
+        var _ = CompletableFuture.runAsync(() -> doomed.ask("commit"), task -> new Thread(task, name).start());
         T result = event.get();
         doomed.kill();
         doomed.close();

@@ -106,7 +106,7 @@ final class RestingMembers implements AutoCloseable {
     }
 
     private void after(long millis, Runnable task) {
-        var unused = thread.schedule(
+        var _ = thread.schedule(
                 () -> {
                     try {
                         task.run();

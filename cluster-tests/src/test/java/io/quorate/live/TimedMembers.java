@@ -142,7 +142,7 @@ final class TimedMembers implements AutoCloseable {
 
     /** Starts members, and lets the JVMs compile. */
     void warmUp(int members) {
-        during(() -> IntStream.range(0, members).forEach(unused -> join()));
+        during(() -> IntStream.range(0, members).forEach(_ -> join()));
         awaitSeconds(WARM_UP_SECONDS);
     }
 

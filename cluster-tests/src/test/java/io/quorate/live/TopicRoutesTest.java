@@ -247,9 +247,9 @@ class TopicRoutesTest {
 
     private static void createTable(String topic, int partitions) throws Exception {
         String json =
-                "{'topic':'%s','partitions':%d,'replicationFactor':1,'settings':{'cleanup.policy':'compact','compaction':'on'}}";
-        assertFalse(send(cluster.node(1), "POST", "", json.formatted(topic, partitions))
-                .has("error"));
+                "{'topic':'%s','partitions':%d,'replicationFactor':1,'settings':{'cleanup.policy':'compact','compaction':'on'}}"
+                        .formatted(topic, partitions);
+        assertFalse(send(cluster.node(1), "POST", "", json).has("error"));
     }
 
     private static String valueIn(JsonObject answer) {

@@ -40,64 +40,46 @@ final class Transcript {
     }
 
     static String of(RaftEvent event) {
-        if (event instanceof RaftEvent.BecameFollower e) {
-            return "follower in t" + e.term() + ": " + e.reason();
-        } else if (event instanceof RaftEvent.BecamePreCandidate e) {
-            return "pre-candidate in t" + e.term() + ": " + e.reason();
-        } else if (event instanceof RaftEvent.BecameCandidate e) {
-            return "candidate in t" + e.term();
-        } else if (event instanceof RaftEvent.BecameLeader e) {
-            return "LEADER of t" + e.term() + ", no-op at " + e.lastIndex();
-        } else if (event instanceof RaftEvent.FollowsLeader e) {
-            return "follows " + e.leader() + " in t" + e.term();
-        } else if (event instanceof RaftEvent.VoteGranted e) {
-            return "votes for " + e.candidate() + " in t" + e.term();
-        } else if (event instanceof RaftEvent.VoteRefused e) {
-            return "refuses " + e.candidate() + " its vote in t" + e.term() + ": " + e.reason();
-        } else if (event instanceof RaftEvent.PreVoteRefused e) {
-            return "supports not " + e.candidate() + " in t" + e.term() + ": " + e.reason();
-        } else if (event instanceof RaftEvent.Quiesced e) {
-            return "rests in t" + e.term();
-        } else if (event instanceof RaftEvent.Woken e) {
-            return "wakes in t" + e.term() + ": " + e.reason();
-        } else if (event instanceof RaftEvent.LogTruncated e) {
-            return "truncates its log from " + e.fromIndex();
-        } else if (event instanceof RaftEvent.FollowerNeedsSnapshot e) {
-            return "finds that " + e.follower() + " needs a snapshot: it lacks " + e.lacksFrom()
-                    + ", the log begins at " + e.firstIndex();
-        } else if (event instanceof RaftEvent.MembershipChanged e) {
-            return "counts " + of(e.membership()) + " from " + e.index() + " on";
-        } else if (event instanceof RaftEvent.SnapshotInstalled e) {
-            return "becomes the snapshot of " + e.last();
-        } else if (event instanceof RaftEvent.TransferStarted e) {
-            return "hands over to " + e.target();
-        } else if (event instanceof RaftEvent.TransferAborted e) {
-            return "does not hand over to " + e.target() + ": " + e.reason();
-        } else if (event instanceof RaftEvent.TransferDeclined e) {
-            return "does not take over from " + e.leader() + ": " + e.reason();
-        } else if (event instanceof RaftEvent.AcknowledgedMissing e) {
-            return "has acknowledged up to " + e.acknowledged() + " to " + e.leader() + " and has up to "
-                    + e.lastIndex();
-        } else if (event instanceof RaftEvent.HistoryContradicted e) {
-            return "has another history than " + e.leader() + " up to " + e.own();
-        } else if (event instanceof RaftEvent.MessageDropped e) {
-            return "drops a message of " + e.from() + ": " + e.reason();
-        }
-        throw new AssertionError("unknown event " + event);
+        return switch (event) {
+            case RaftEvent.BecameFollower e -> "follower in t" + e.term() + ": " + e.reason();
+            case RaftEvent.BecamePreCandidate e -> "pre-candidate in t" + e.term() + ": " + e.reason();
+            case RaftEvent.BecameCandidate e -> "candidate in t" + e.term();
+            case RaftEvent.BecameLeader e -> "LEADER of t" + e.term() + ", no-op at " + e.lastIndex();
+            case RaftEvent.TermGivenUp e -> "gives up t" + e.spentTerm();
+            case RaftEvent.FollowsLeader e -> "follows " + e.leader() + " in t" + e.term();
+            case RaftEvent.VoteGranted e -> "votes for " + e.candidate() + " in t" + e.term();
+            case RaftEvent.VoteRefused e ->
+                "refuses " + e.candidate() + " its vote in t" + e.term() + ": " + e.reason();
+            case RaftEvent.PreVoteRefused e -> "supports not " + e.candidate() + " in t" + e.term() + ": " + e.reason();
+            case RaftEvent.Quiesced e -> "rests in t" + e.term();
+            case RaftEvent.Woken e -> "wakes in t" + e.term() + ": " + e.reason();
+            case RaftEvent.LogTruncated e -> "truncates its log from " + e.fromIndex();
+            case RaftEvent.FollowerNeedsSnapshot e ->
+                "finds that " + e.follower() + " needs a snapshot: it lacks " + e.lacksFrom() + ", the log begins at "
+                        + e.firstIndex();
+            case RaftEvent.SnapshotTooLarge e -> "has a snapshot that is too large for " + e.follower();
+            case RaftEvent.MembershipChanged e -> "counts " + of(e.membership()) + " from " + e.index() + " on";
+            case RaftEvent.SnapshotInstalled e -> "becomes the snapshot of " + e.last();
+            case RaftEvent.TransferStarted e -> "hands over to " + e.target();
+            case RaftEvent.TransferAborted e -> "does not hand over to " + e.target() + ": " + e.reason();
+            case RaftEvent.TransferDeclined e -> "does not take over from " + e.leader() + ": " + e.reason();
+            case RaftEvent.AcknowledgedMissing e ->
+                "has acknowledged up to " + e.acknowledged() + " to " + e.leader() + " and has up to " + e.lastIndex();
+            case RaftEvent.HistoryContradicted e -> "has another history than " + e.leader() + " up to " + e.own();
+            case RaftEvent.MessageDropped e -> "drops a message of " + e.from() + ": " + e.reason();
+        };
     }
 
     static String of(ProposeResult result) {
-        if (result instanceof ProposeResult.Admitted admitted) {
-            return "admits " + admitted.id() + " at offset " + admitted.baseOffset();
-        } else if (result instanceof ProposeResult.NotLeader notLeader) {
-            return "does not lead, "
-                    + notLeader.leader().map(leader -> leader + " does").orElse("nobody does");
-        } else if (result instanceof ProposeResult.Transferring transferring) {
-            return "refuses: it hands over to " + transferring.target();
-        } else if (result instanceof ProposeResult.Overloaded overloaded) {
-            return "is overloaded with " + overloaded.uncommittedBytes() + " uncommitted bytes";
-        }
-        throw new AssertionError("unknown result " + result);
+        return switch (result) {
+            case ProposeResult.Admitted admitted -> "admits " + admitted.id() + " at offset " + admitted.baseOffset();
+            case ProposeResult.NotLeader notLeader ->
+                "does not lead, "
+                        + notLeader.leader().map(leader -> leader + " does").orElse("nobody does");
+            case ProposeResult.Transferring transferring -> "refuses: it hands over to " + transferring.target();
+            case ProposeResult.Overloaded overloaded ->
+                "is overloaded with " + overloaded.uncommittedBytes() + " uncommitted bytes";
+        };
     }
 
     private static String of(Membership membership) {

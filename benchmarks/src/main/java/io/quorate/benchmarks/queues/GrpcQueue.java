@@ -44,7 +44,7 @@ final class GrpcQueue implements WorkQueue {
         this.nodes = nodes;
         this.name = topic.name();
         this.client = topic.client();
-        var unused = connect(client.leader())
+        var _ = connect(client.leader())
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue(name)
                         .addTopics(name)

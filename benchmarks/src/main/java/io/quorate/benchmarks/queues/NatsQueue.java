@@ -103,7 +103,7 @@ final class NatsQueue implements WorkQueue {
 
     @Override
     public void append(byte[] record, Consumer<@Nullable Exception> done) {
-        var unused = publisher
+        var _ = publisher
                 .publishAsync(name, record)
                 .whenComplete((ack, failure) -> done.accept(failure == null ? null : new ExecutionException(failure)));
     }

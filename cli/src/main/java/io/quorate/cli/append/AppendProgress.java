@@ -30,8 +30,7 @@ final class AppendProgress implements AutoCloseable {
 
     void start() {
         if (terminal.errIsTty()) {
-            var unused =
-                    timer.scheduleWithFixedDelay(this::show, REPAINT_MILLIS, REPAINT_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = timer.scheduleWithFixedDelay(this::show, REPAINT_MILLIS, REPAINT_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

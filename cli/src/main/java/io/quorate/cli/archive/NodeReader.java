@@ -129,7 +129,7 @@ final class NodeReader {
                             COMMITTED);
                     OneSlice sink = new OneSlice(new CompletableFuture<>());
                     api.read(partition, spec, sink).orRefuse(answer, session -> {
-                        var unused = sink.result()
+                        var _ = sink.result()
                                 .thenAccept(result -> node.execute(later -> {
                                     session.cancel();
                                     answer.accept(result);

@@ -165,7 +165,7 @@ record DevDirectory(Path root) {
         if (!FileKind.exists(home(true))) {
             return;
         }
-        try (AutoCloseable unused = new NioDisk().lock(root.resolve("dev.lock"))) {
+        try (AutoCloseable _ = new NioDisk().lock(root.resolve("dev.lock"))) {
             deleteEphemeral();
         } catch (LockedException e) {
             // Another cluster has started here, and the data may be its own.

@@ -142,6 +142,7 @@ final class DevSupervisor {
     }
 
     /** @param known the processes that were running at the last check; updated */
+    @SuppressWarnings("ReferenceEquality") // A restart may have replaced the process.
     private synchronized boolean watchOnce(Map<Integer, Process> known) {
         if (stopping) {
             return false;

@@ -126,7 +126,7 @@ final class CsvOptions {
     }
 
     private Stream<Character> otherMarks() {
-        return Stream.of(quote(), comment(), Optional.of('\\').filter(unused -> hasEscapes()))
+        return Stream.of(quote(), comment(), Optional.of('\\').filter(_ -> hasEscapes()))
                 .flatMap(Optional::stream);
     }
 

@@ -99,7 +99,7 @@ final class ObjectRecords implements RecordSource {
                     reader.endArray();
                 }
                 case STRING -> {
-                    var unused = reader.nextString();
+                    var _ = reader.nextString();
                 }
                 default -> reader.skipValue();
             }

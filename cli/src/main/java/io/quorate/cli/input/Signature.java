@@ -70,9 +70,9 @@ public final class Signature {
                 .filter(charset -> beginsWith("\uFEFF".getBytes(charset)))
                 .findFirst()
                 .or(() -> Optional.of(UTF_16LE)
-                        .filter(unused -> UTF_16_LOW_FIRST.matcher(start).lookingAt()))
+                        .filter(_ -> UTF_16_LOW_FIRST.matcher(start).lookingAt()))
                 .or(() -> Optional.of(UTF_16BE)
-                        .filter(unused -> UTF_16_HIGH_FIRST.matcher(start).lookingAt()));
+                        .filter(_ -> UTF_16_HIGH_FIRST.matcher(start).lookingAt()));
     }
 
     /** Why the bytes between newlines are probably not the records that the user wants. It follows the file's name. */

@@ -234,7 +234,7 @@ class IdempotentHandlerTest {
         Optional<StoredCheckpoint> old = store.loadWithGeneration(ORDERS);
         handler.handle(afterBreak(1, 2));
 
-        assertFalse(store.advanceWithGeneration(old, records(1, 2, 3).get(0).checkpointWithGeneration(), unused -> {}));
+        assertFalse(store.advanceWithGeneration(old, records(1, 2, 3).get(0).checkpointWithGeneration(), _ -> {}));
     }
 
     @Test

@@ -93,7 +93,7 @@ final class FakeAppends {
                         status -> refuse(number, status));
             }
 
-            /** A refusal ends its lane. A status without a reason stands for a broken connection. */
+            // A refusal ends its lane. A status without a reason stands for a broken connection.
             private void refuse(long number, StatusRuntimeException status) {
                 Failure failure = Failure.of(status.getStatus(), status.getTrailers());
                 if (!failure.fromServer()) {

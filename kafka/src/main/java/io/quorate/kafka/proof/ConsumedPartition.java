@@ -46,7 +46,7 @@ record ConsumedPartition(KafkaConsumer<byte[], byte[]> consumer, TopicPartition 
         consumer.seek(partition, from);
         return new Cursor() {
             private Iterator<ConsumerRecord<byte[], byte[]>> polled = Collections.emptyIterator();
-            /** After the polled records. It also passes markers and aborted records. */
+            // After the polled records. It also passes markers and aborted records.
             private long position = from;
 
             @Override

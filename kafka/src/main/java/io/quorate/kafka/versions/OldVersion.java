@@ -87,10 +87,10 @@ public enum OldVersion {
         }
         if (!lacks.contains(name)) {
             copy(type, from, to, this::upgradeField);
-        } else if (type == Type.INT64) {
+        } else if (Type.INT64.equals(type)) {
             to.putLong(-1);
         } else {
-            to.put(type == Type.BOOLEAN ? 0 : LITERAL_PATTERN);
+            to.put(Type.BOOLEAN.equals(type) ? 0 : LITERAL_PATTERN);
         }
     }
 
@@ -123,14 +123,14 @@ public enum OldVersion {
             for (int i = 0; i < length; i++) {
                 copy(type.arrayElementType().orElseThrow(), from, to, fields);
             }
-        } else if (type == Type.STRING || type == Type.NULLABLE_STRING) {
+        } else if (Type.STRING.equals(type) || Type.NULLABLE_STRING.equals(type)) {
             short length = from.readShort();
             to.putShort(length).put(from.readByteBuffer(Math.max(0, length)));
-        } else if (type == Type.INT64) {
+        } else if (Type.INT64.equals(type)) {
             to.putLong(from.readLong());
-        } else if (type == Type.INT32) {
+        } else if (Type.INT32.equals(type)) {
             to.putInt(from.readInt());
-        } else if (type == Type.INT16) {
+        } else if (Type.INT16.equals(type)) {
             to.putShort(from.readShort());
         } else {
             to.put(from.readByte());

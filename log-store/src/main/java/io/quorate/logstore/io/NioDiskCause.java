@@ -142,6 +142,7 @@ final class NioDiskCause {
     }
 
     /** Adds the reason to the message. The JDK gives it only by the type, which users do not see. */
+    @SuppressWarnings("ReferenceEquality") // It asks whether the exception was replaced.
     private static FileSystemException withReason(FileSystemException e) {
         if (e.getReason() != null) {
             return e;

@@ -66,6 +66,7 @@ final class SparseBytes {
         return number < sectors.length ? sectors[number] : ZEROS;
     }
 
+    @SuppressWarnings("ReferenceEquality") // All empty sectors share one array.
     private void put(int number, byte[] sector) {
         int known = sectors.length;
         if (number >= known) {

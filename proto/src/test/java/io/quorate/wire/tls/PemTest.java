@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -49,7 +50,7 @@ class PemTest {
     void forms(String encoding) throws IOException {
         Pem.write(certificate, List.of(AUTHORITY.own().certificate(), NODE.certificate()));
         String text = "\ufeff" + Files.readString(key) + "subject=Büro\n" + Files.readString(certificate);
-        Files.write(key, text.replace("\n", " \r\n").getBytes(encoding));
+        Files.write(key, text.replace("\n", " \r\n").getBytes(Charset.forName(encoding)));
 
         assertEquals(
                 new CertifiedKey(

@@ -36,7 +36,7 @@ final class OwnerChecker {
     void onRenewed(Lease lease) {
         lease.tokens().forEach((groupId, token) -> {
             if (!isGone.test(groupId)) {
-                Lease first = ownersOf(groupId).computeIfAbsent(token, unused -> lease);
+                Lease first = ownersOf(groupId).computeIfAbsent(token, _ -> lease);
                 require(
                         first == lease,
                         Invariant.ONE_OWNER_AT_A_TIME,
@@ -96,6 +96,6 @@ final class OwnerChecker {
     }
 
     private TreeMap<Long, Lease> ownersOf(long groupId) {
-        return owners.computeIfAbsent(groupId, unused -> new TreeMap<>());
+        return owners.computeIfAbsent(groupId, _ -> new TreeMap<>());
     }
 }

@@ -139,7 +139,7 @@ final class Teams {
     /** Checks each entry that the node applies. When a change is answered, a later one may have lowered the limit. */
     ReplicaObserver observerOf(UncheckedNode node) {
         return new ReplicaObserver() {
-            /** The amounts before the next entry; empty if they are not known. */
+            // The amounts before the next entry; empty if they are not known.
             private final Map<Limit, Long> held = new EnumMap<>(Limit.class);
 
             @Override

@@ -229,7 +229,7 @@ final class Application {
         }
         if (record.offset() % 5 == 1) {
             finished.drainPermits();
-            boolean unused = Uninterruptibles.tryAcquireUninterruptibly(finished, 5, TimeUnit.MILLISECONDS);
+            boolean _ = Uninterruptibles.tryAcquireUninterruptibly(finished, 5, TimeUnit.MILLISECONDS);
         }
         if (rewinds.getAndSet(false)) {
             member.seek(record.partition(), Position.offset(record.offset()));

@@ -132,14 +132,11 @@ public final class GroupAdmin implements Groups {
         ResetTarget.Builder target = ResetTarget.newBuilder();
         reset.topic().ifPresent(target::setTopic);
         reset.partition().ifPresent(target::setPartition);
-        if (reset.to() instanceof Position.Offset at) {
-            target.setOffset(at.offset());
-        } else if (reset.to() instanceof Position.Since since) {
-            target.setTimeMs(since.millis());
-        } else if (reset.to() instanceof Position.Latest) {
-            target.setEnd(true);
-        } else {
-            target.setStart(true);
+        switch (reset.to()) {
+            case Position.Offset at -> target.setOffset(at.offset());
+            case Position.Since since -> target.setTimeMs(since.millis());
+            case Position.Latest _ -> target.setEnd(true);
+            default -> target.setStart(true);
         }
         return target.build();
     }

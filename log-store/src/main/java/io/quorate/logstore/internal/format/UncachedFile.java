@@ -51,6 +51,7 @@ public final class UncachedFile implements DiskFile {
             file = null;
         }
 
+        @SuppressWarnings("ReferenceEquality") // The blocks belong to one open file.
         boolean holds(DiskFile wanted, long at) {
             return file == wanted && at >= position && at < position + blocks.limit();
         }

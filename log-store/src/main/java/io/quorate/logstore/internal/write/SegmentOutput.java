@@ -60,6 +60,7 @@ public final class SegmentOutput implements AutoCloseable {
     }
 
     /** Like {@link #open}, for files that are already open. */
+    @SuppressWarnings("ReferenceEquality") // A segment may be open twice.
     public static SegmentOutput of(SegmentMaker.Files files, int blockBytes, Optional<SectorChecksumWriter> checksums) {
         return new SegmentOutput(
                 files.written(),

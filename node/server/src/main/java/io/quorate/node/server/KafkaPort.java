@@ -195,7 +195,7 @@ final class KafkaPort {
                 connection.eventLoop().schedule(() -> connection.close(), ARRIVAL_NANOS, TimeUnit.NANOSECONDS);
         connection.closeFuture().addListener(closed -> silence.cancel(false));
         ChannelInboundHandlerAdapter early = new ChannelInboundHandlerAdapter() {
-            /** The port reports failed handshakes itself. */
+            // The port reports failed handshakes itself.
             @Override
             public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
                 LOG.debug("a connection to the Kafka port failed before its first request", failure);

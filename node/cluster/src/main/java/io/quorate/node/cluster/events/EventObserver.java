@@ -89,75 +89,92 @@ public final class EventObserver implements ReplicaObserver {
             preVotes.remove(groupId);
             refusedPreVotes.remove(groupId);
         }
-        if (event instanceof RaftEvent.BecameLeader leader) {
-            onLeading(groupId, leader);
-        } else if (event instanceof RaftEvent.BecameFollower follower) {
-            noteVacancy(groupId, "");
-            if (!endLead(groupId, follower.cause().name(), follower.reason())) {
-                record(EventKind.BECAME_FOLLOWER, groupId, event, 0, follower.reason(), because(follower.cause()));
+        switch (event) {
+            case RaftEvent.BecameLeader leader -> onLeading(groupId, leader);
+            case RaftEvent.BecameFollower follower -> {
+                noteVacancy(groupId, "");
+                if (!endLead(groupId, follower.cause().name(), follower.reason())) {
+                    record(EventKind.BECAME_FOLLOWER, groupId, event, 0, follower.reason(), because(follower.cause()));
+                }
             }
-        } else if (event instanceof RaftEvent.FollowsLeader follows) {
-            vacant.remove(groupId);
-            record(EventKind.FOLLOWS_LEADER, groupId, event, follows.leader().value(), "");
-        } else if (event instanceof RaftEvent.BecamePreCandidate candidate) {
-            noteVacancy(groupId, candidate.cause().name());
-            onPreVote(groupId, candidate);
-        } else if (event instanceof RaftEvent.BecameCandidate) {
-            // Only at the wish of its leader does a follower stand without a pre-vote.
-            noteVacancy(groupId, vacant.containsKey(groupId) ? CampaignCause.NO_LEADER.name() : HANDED_OVER);
-            record(EventKind.ELECTION_STARTED, groupId, event, 0, "");
-        } else if (event instanceof RaftEvent.VoteGranted granted) {
-            record(EventKind.VOTE_GRANTED, groupId, event, granted.candidate().value(), "");
-        } else if (event instanceof RaftEvent.VoteRefused refused) {
-            record(
-                    EventKind.VOTE_REFUSED,
-                    groupId,
-                    event,
-                    refused.candidate().value(),
-                    refused.reason(),
-                    because(refused.cause()));
-        } else if (event instanceof RaftEvent.PreVoteRefused refused) {
-            onPreVoteRefused(groupId, refused);
-        } else if (event instanceof RaftEvent.LogTruncated truncated) {
-            record(
-                    EventKind.LOG_TRUNCATED,
-                    groupId,
-                    event,
-                    0,
-                    "from index " + truncated.fromIndex(),
-                    EventFacts.NONE.at(offsets.at(groupId, truncated.fromIndex())));
-        } else if (event instanceof RaftEvent.AcknowledgedMissing missing) {
-            record(
-                    EventKind.RAFT,
-                    groupId,
-                    event,
-                    missing.leader().value(),
-                    "has acknowledged entries up to index " + missing.acknowledged() + ", and has them up to "
-                            + missing.lastIndex());
-        } else if (event instanceof RaftEvent.MessageDropped message) {
-            record(EventKind.MESSAGE_DROPPED, groupId, event, message.from().value(), message.reason());
-        } else if (event instanceof RaftEvent.TransferStarted transfer) {
-            record(EventKind.RAFT, groupId, event, transfer.target().value(), "hands its leadership over");
-        } else if (event instanceof RaftEvent.TransferAborted transfer) {
-            record(
-                    EventKind.RAFT,
-                    groupId,
-                    event,
-                    transfer.target().value(),
-                    "cancels the handover of its leadership: " + transfer.reason());
-        } else if (event instanceof RaftEvent.MembershipChanged change) {
-            record(EventKind.RAFT, groupId, event, 0, describe(change.membership()));
-        } else if (event instanceof RaftEvent.SnapshotInstalled snapshot) {
-            record(EventKind.RAFT, groupId, event, 0, "installed a snapshot that ends with entry " + snapshot.last());
-        } else if (event instanceof RaftEvent.FollowerNeedsSnapshot needs) {
-            record(
-                    EventKind.RAFT,
-                    groupId,
-                    event,
-                    needs.follower().value(),
-                    "lacks entries from index " + needs.lacksFrom() + ", the log begins at " + needs.firstIndex());
-        } else {
-            record(EventKind.RAFT, groupId, event, 0, event.toString());
+            case RaftEvent.FollowsLeader follows -> {
+                vacant.remove(groupId);
+                record(
+                        EventKind.FOLLOWS_LEADER,
+                        groupId,
+                        event,
+                        follows.leader().value(),
+                        "");
+            }
+            case RaftEvent.BecamePreCandidate candidate -> {
+                noteVacancy(groupId, candidate.cause().name());
+                onPreVote(groupId, candidate);
+            }
+            case RaftEvent.BecameCandidate _ -> {
+                // Only at the wish of its leader does a follower stand without a pre-vote.
+                noteVacancy(groupId, vacant.containsKey(groupId) ? CampaignCause.NO_LEADER.name() : HANDED_OVER);
+                record(EventKind.ELECTION_STARTED, groupId, event, 0, "");
+            }
+            case RaftEvent.VoteGranted granted ->
+                record(
+                        EventKind.VOTE_GRANTED,
+                        groupId,
+                        event,
+                        granted.candidate().value(),
+                        "");
+            case RaftEvent.VoteRefused refused ->
+                record(
+                        EventKind.VOTE_REFUSED,
+                        groupId,
+                        event,
+                        refused.candidate().value(),
+                        refused.reason(),
+                        because(refused.cause()));
+            case RaftEvent.PreVoteRefused refused -> onPreVoteRefused(groupId, refused);
+            case RaftEvent.LogTruncated truncated ->
+                record(
+                        EventKind.LOG_TRUNCATED,
+                        groupId,
+                        event,
+                        0,
+                        "from index " + truncated.fromIndex(),
+                        EventFacts.NONE.at(offsets.at(groupId, truncated.fromIndex())));
+            case RaftEvent.AcknowledgedMissing missing ->
+                record(
+                        EventKind.RAFT,
+                        groupId,
+                        event,
+                        missing.leader().value(),
+                        "has acknowledged entries up to index " + missing.acknowledged() + ", and has them up to "
+                                + missing.lastIndex());
+            case RaftEvent.MessageDropped message ->
+                record(EventKind.MESSAGE_DROPPED, groupId, event, message.from().value(), message.reason());
+            case RaftEvent.TransferStarted transfer ->
+                record(EventKind.RAFT, groupId, event, transfer.target().value(), "hands its leadership over");
+            case RaftEvent.TransferAborted transfer ->
+                record(
+                        EventKind.RAFT,
+                        groupId,
+                        event,
+                        transfer.target().value(),
+                        "cancels the handover of its leadership: " + transfer.reason());
+            case RaftEvent.MembershipChanged change ->
+                record(EventKind.RAFT, groupId, event, 0, describe(change.membership()));
+            case RaftEvent.SnapshotInstalled snapshot ->
+                record(
+                        EventKind.RAFT,
+                        groupId,
+                        event,
+                        0,
+                        "installed a snapshot that ends with entry " + snapshot.last());
+            case RaftEvent.FollowerNeedsSnapshot needs ->
+                record(
+                        EventKind.RAFT,
+                        groupId,
+                        event,
+                        needs.follower().value(),
+                        "lacks entries from index " + needs.lacksFrom() + ", the log begins at " + needs.firstIndex());
+            default -> record(EventKind.RAFT, groupId, event, 0, event.toString());
         }
     }
 

@@ -185,7 +185,7 @@ public final class Adoption {
             return;
         }
         GroupDirectories logs = node.logs();
-        try (Journal unused = logs.journal()) {
+        try (Journal _ = logs.journal()) {
             for (long group : behind) {
                 try (LogStore store = logs.open(group)) {
                     StoredBase base = StoredBase.of(node.disk(), node.root(), group, store);

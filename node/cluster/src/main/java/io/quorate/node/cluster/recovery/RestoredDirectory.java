@@ -89,7 +89,7 @@ public final class RestoredDirectory {
         try {
             disk.createDirectories(root);
             // A node that starts meanwhile must either come first, or find the plan.
-            try (AutoCloseable unused = disk.lock(root.resolve(DataDirectory.LOCK))) {
+            try (AutoCloseable _ = disk.lock(root.resolve(DataDirectory.LOCK))) {
                 if (find(disk, root).isEmpty()) {
                     file.write(RecoveryPlan.newBuilder().setRestore(order).build());
                 }
@@ -114,7 +114,7 @@ public final class RestoredDirectory {
     }
 
     private RecoveryPlan fill(RestoreOrder order, Life life, Consumer<RestoredDirectory> writeLogs) {
-        try (Journal unused = logs.journal()) {
+        try (Journal _ = logs.journal()) {
             logs.groups().forEach(logs::remove);
             bases().groups().forEach(logs::remove);
             writeLogs.accept(this);

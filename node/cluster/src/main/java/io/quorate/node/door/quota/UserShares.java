@@ -28,6 +28,7 @@ public final class UserShares {
     }
 
     /** Takes the amount, or returns the refusal. A user that holds nothing gets any amount. */
+    @SuppressWarnings("ReferenceEquality") // Only the constant stands for nobody.
     public Optional<Refusal> take(Tenant tenant, long amount) {
         if (tenant != Tenant.ANONYMOUS && amount > 0) {
             long own = held.getOrDefault(tenant, 0L);

@@ -212,7 +212,7 @@ public final class HttpServer implements AutoCloseable {
     /** Ends all reads as SHUTTING_DOWN, and runs the task on the HTTP loop when none is left. */
     public void endReads(Runnable onEnded) {
         loop.execute(() -> {
-            var unused = translator.endReads().thenRun(onEnded);
+            var _ = translator.endReads().thenRun(onEnded);
         });
     }
 

@@ -178,7 +178,7 @@ final class Router {
     }
 
     private void showMetrics(Exchange exchange) {
-        var unused = backend.metrics()
+        var _ = backend.metrics()
                 .whenComplete((text, failure) -> exchange.execute(() -> {
                     if (failure == null) {
                         exchange.reply(Page.METRICS.contentType, text);

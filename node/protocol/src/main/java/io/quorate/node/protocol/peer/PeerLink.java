@@ -276,19 +276,16 @@ final class PeerLink {
     }
 
     void enqueue(PeerMessage message) {
-        if (message instanceof PeerMessage.Status status) {
-            queuedStatus = queuedStatus == null ? status : status.after(queuedStatus);
-        } else if (message instanceof PeerMessage.Repair repair) {
-            (RepairCodec.isBulk(repair) ? queuedRepairBulk : queuedRepairControl).add(repair);
-        } else if (message instanceof PeerMessage.Standing standing) {
-            queuedStanding = standing;
-        } else if (message instanceof PeerMessage.SignOfLife) {
-            isSignOfLifeQueued = true;
-        } else if (message instanceof PeerMessage.Exchange exchange) {
-            queuedExchanges.add(exchange);
-        } else {
-            PeerMessage.ForGroup forGroup = (PeerMessage.ForGroup) message;
-            (forGroup.message() instanceof AppendRequest ? queuedAppends : queuedControl).add(forGroup);
+        switch (message) {
+            case PeerMessage.Status status -> queuedStatus = queuedStatus == null ? status : status.after(queuedStatus);
+            case PeerMessage.Repair repair ->
+                (RepairCodec.isBulk(repair) ? queuedRepairBulk : queuedRepairControl).add(repair);
+            case PeerMessage.Standing standing -> queuedStanding = standing;
+            case PeerMessage.SignOfLife _ -> isSignOfLifeQueued = true;
+            case PeerMessage.Exchange exchange -> queuedExchanges.add(exchange);
+            case PeerMessage.ForGroup forGroup ->
+                (forGroup.message() instanceof AppendRequest ? queuedAppends : queuedControl).add(forGroup);
+            case PeerMessage.Unreadable _ -> throw new IllegalArgumentException("only a receiver makes " + message);
         }
     }
 

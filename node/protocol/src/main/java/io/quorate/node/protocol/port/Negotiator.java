@@ -49,7 +49,7 @@ public final class Negotiator implements InternalProtocolNegotiator.ProtocolNego
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
         return new ChannelDuplexHandler() {
-            /** Skips TLS, which would wait for seconds in an unfinished handshake, and log a warning for each. */
+            // Skips TLS, which would wait for seconds in an unfinished handshake, and log a warning for each.
             @Override
             public void close(ChannelHandlerContext context, ChannelPromise closed) {
                 context.pipeline().firstContext().close(closed);

@@ -76,6 +76,7 @@ final class FlushRoutes {
     }
 
     /** Sets the route of each log. At least one of them is not deferred. */
+    @SuppressWarnings("ReferenceEquality") // It asks for the same log, and not for an equal one.
     void choose(Collection<LogShare> round, boolean hasHeadroom, boolean mayDefer) {
         long roundBytes = 0;
         for (LogShare share : round) {

@@ -100,7 +100,7 @@ public final class GroupCommit {
     private record Step(LogShare share, Supplier<Boolean> outcome) {
         /** Returns when it has ended, or throws its failure. */
         void await() {
-            var unused = outcome.get();
+            var _ = outcome.get();
         }
     }
 

@@ -10,7 +10,6 @@ import io.quorate.node.replication.archive.ArchivedReplica;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.LossRequest;
-import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.raft.RaftCore;
@@ -45,7 +44,7 @@ public interface HostedReplica extends ArchivedReplica {
         replica().health().stepRepair(from, message);
     }
 
-    /** See {@link Replica#acceptLoss}. */
+    /** See {@link io.quorate.node.replication.replica.ReplicaHealth#acceptLoss}. */
     default void acceptLoss(LossRequest request) {
         replica().health().acceptLoss(request);
     }

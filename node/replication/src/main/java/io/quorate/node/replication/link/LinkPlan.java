@@ -51,18 +51,14 @@ public final class LinkPlan {
     }
 
     private Optional<Refusal> add(LinkStep step) {
-        if (step instanceof LinkStep.Follow follow) {
-            return whyTooHigh(follow.nextOffset()).or(() -> follow(follow));
-        } else if (step instanceof LinkStep.Copy copy) {
-            return whyNotCopying(copy.number()).or(() -> copy(copy));
-        } else if (step instanceof LinkStep.Trim trim) {
-            return whyNotCopying(trim.number()).or(() -> trim(trim.offset()));
-        } else if (step instanceof LinkStep.Halt halt) {
-            return whyNotFollowing(halt.number()).or(() -> halt(halt.reason()));
-        } else if (step instanceof LinkStep.Release release) {
-            return release(release);
-        }
-        return Optional.empty();
+        return switch (step) {
+            case LinkStep.Follow follow -> whyTooHigh(follow.nextOffset()).or(() -> follow(follow));
+            case LinkStep.Copy copy -> whyNotCopying(copy.number()).or(() -> copy(copy));
+            case LinkStep.Trim trim -> whyNotCopying(trim.number()).or(() -> trim(trim.offset()));
+            case LinkStep.Halt halt -> whyNotFollowing(halt.number()).or(() -> halt(halt.reason()));
+            case LinkStep.Release release -> release(release);
+            case LinkStep.Look _ -> Optional.empty();
+        };
     }
 
     private Optional<Refusal> follow(LinkStep.Follow follow) {

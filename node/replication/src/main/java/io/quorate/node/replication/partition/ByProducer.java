@@ -38,6 +38,7 @@ final class ByProducer<T> {
     }
 
     /** The producer must have an item. */
+    @SuppressWarnings("ReferenceEquality") // Two producers may have equal queues.
     void removeOldest(long producerId) {
         ArrayDeque<T> queue = Objects.requireNonNull(of(producerId));
         queue.remove();

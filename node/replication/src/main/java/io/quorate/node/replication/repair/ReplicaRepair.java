@@ -392,32 +392,34 @@ final class ReplicaRepair {
 
     private void decide(NodeId from, PeerMessage.RepairReply reply) {
         RepairPlan.Step step = plan().next(reply.committed(), List.copyOf(fetched));
-        if (step instanceof RepairPlan.Fetch fetch) {
-            if (fetchedBytes > PART_BYTES && fetch.fromIndex() > plan().firstIndex()) {
-                List<LogEntry> part = fetched.subList((int) (plan().firstIndex() - plan().start()), fetched.size());
-                List<LogEntry> entries = List.copyOf(part);
-                mend("puts back a first part", () -> log.putBackPart(entries, fetch.toIndex()));
-            } else if (reply.entries().isEmpty()
-                    && fetch.fromIndex() <= reply.committed().index()) {
-                askNext("node " + from.value() + " could not read its entry " + fetch.fromIndex());
-            } else {
-                ask(fetch.fromIndex());
+        switch (step) {
+            case RepairPlan.Fetch fetch -> {
+                if (fetchedBytes > PART_BYTES && fetch.fromIndex() > plan().firstIndex()) {
+                    List<LogEntry> part = fetched.subList((int) (plan().firstIndex() - plan().start()), fetched.size());
+                    List<LogEntry> entries = List.copyOf(part);
+                    mend("puts back a first part", () -> log.putBackPart(entries, fetch.toIndex()));
+                } else if (reply.entries().isEmpty()
+                        && fetch.fromIndex() <= reply.committed().index()) {
+                    askNext("node " + from.value() + " could not read its entry " + fetch.fromIndex());
+                } else {
+                    ask(fetch.fromIndex());
+                }
             }
-        } else if (step instanceof RepairPlan.Fill fill) {
-            mend("puts back entries " + describe(fill.entries()), () -> log.putBack(fill.entries()));
-        } else if (step instanceof RepairPlan.Replace replace) {
-            noteReplacement(reply.committed());
-            mend(
-                    "puts back entries " + describe(replace.entries()) + " as the end of the log",
-                    () -> log.replaceEnd(replace.entries()));
-        } else if (step instanceof RepairPlan.Reset) {
-            askForSnapshot(
-                    from, "node " + from.value() + " has trimmed the entries that are needed to compare the logs");
-        } else if (step instanceof RepairPlan.Cut cut) {
-            cut(cut.fromIndex(), reply.committed());
-        } else {
-            askNext("node " + from.value() + " knows " + reply.committed()
-                    + " to be committed; the repair needs a later committed entry");
+            case RepairPlan.Fill fill ->
+                mend("puts back entries " + describe(fill.entries()), () -> log.putBack(fill.entries()));
+            case RepairPlan.Replace replace -> {
+                noteReplacement(reply.committed());
+                mend(
+                        "puts back entries " + describe(replace.entries()) + " as the end of the log",
+                        () -> log.replaceEnd(replace.entries()));
+            }
+            case RepairPlan.Reset _ ->
+                askForSnapshot(
+                        from, "node " + from.value() + " has trimmed the entries that are needed to compare the logs");
+            case RepairPlan.Cut cut -> cut(cut.fromIndex(), reply.committed());
+            case RepairPlan.Wait _ ->
+                askNext("node " + from.value() + " knows " + reply.committed()
+                        + " to be committed; the repair needs a later committed entry");
         }
     }
 

@@ -32,18 +32,16 @@ public final class MarkerCodec {
     private MarkerCodec() {}
 
     public static void write(FieldWriter out, Marker marker) {
-        if (marker instanceof Marker.Begin begin) {
-            write(
-                    out.number(begin.keepsSequences() ? BEGIN_KEEPING : BEGIN),
-                    begin.name(),
-                    begin.producer(),
-                    begin.number());
-        } else if (marker instanceof Marker.End end) {
-            write(out.number(END), end.end());
-        } else if (marker instanceof Marker.AbortPage page) {
-            write(out.number(PAGE), page.ranges());
-        } else {
-            write(out.number(RESTATE), ((Marker.Restate) marker).state());
+        switch (marker) {
+            case Marker.Begin begin ->
+                write(
+                        out.number(begin.keepsSequences() ? BEGIN_KEEPING : BEGIN),
+                        begin.name(),
+                        begin.producer(),
+                        begin.number());
+            case Marker.End end -> write(out.number(END), end.end());
+            case Marker.AbortPage page -> write(out.number(PAGE), page.ranges());
+            case Marker.Restate restate -> write(out.number(RESTATE), restate.state());
         }
     }
 

@@ -84,18 +84,18 @@ public final class TransactionTable {
 
     public void apply(Marker marker, LogEntry entry) {
         isUsed = true;
-        if (marker instanceof Marker.Begin begin) {
-            begin(begin, entry);
-        } else if (marker instanceof Marker.End end) {
-            OpenTransaction ended = open.get(end.end().producerId());
-            if (ended != null && end.end().ends(ended)) {
-                close(ended, end.end().commit(), entry.baseOffset());
+        switch (marker) {
+            case Marker.Begin begin -> begin(begin, entry);
+            case Marker.End end -> {
+                OpenTransaction ended = open.get(end.end().producerId());
+                if (ended != null && end.end().ends(ended)) {
+                    close(ended, end.end().commit(), entry.baseOffset());
+                }
             }
-        } else if (marker instanceof Marker.AbortPage page) {
-            turnOver(page.ranges(), entry.index());
-        } else {
-            State stated = ((Marker.Restate) marker).state();
-            restore(Optional.of(new State(stated.open(), stated.aborted(), pages, stated.breaks())));
+            case Marker.AbortPage page -> turnOver(page.ranges(), entry.index());
+            case Marker.Restate(State stated) -> {
+                restore(Optional.of(new State(stated.open(), stated.aborted(), pages, stated.breaks())));
+            }
         }
     }
 

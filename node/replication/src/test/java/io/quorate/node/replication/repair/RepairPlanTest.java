@@ -199,16 +199,14 @@ class RepairPlanTest {
     }
 
     private static String describe(RepairPlan.Step step) {
-        if (step instanceof RepairPlan.Fetch fetch) {
-            return "fetch " + fetch.fromIndex() + "-" + fetch.toIndex();
-        } else if (step instanceof RepairPlan.Fill fill) {
-            return "fill " + range(fill.entries());
-        } else if (step instanceof RepairPlan.Replace replace) {
-            return "replace " + range(replace.entries());
-        } else if (step instanceof RepairPlan.Cut cut) {
-            return "cut " + cut.fromIndex();
-        }
-        return step instanceof RepairPlan.Reset ? "reset" : "wait";
+        return switch (step) {
+            case RepairPlan.Fetch fetch -> "fetch " + fetch.fromIndex() + "-" + fetch.toIndex();
+            case RepairPlan.Fill fill -> "fill " + range(fill.entries());
+            case RepairPlan.Replace replace -> "replace " + range(replace.entries());
+            case RepairPlan.Cut cut -> "cut " + cut.fromIndex();
+            case RepairPlan.Reset _ -> "reset";
+            case RepairPlan.Wait _ -> "wait";
+        };
     }
 
     private static String range(List<LogEntry> entries) {

@@ -43,7 +43,7 @@ public final class ProcessReports {
     public void make(Consumer<Result<GetProcessReportResponse>> answer) {
         CompletableFuture<GetProcessReportResponse> report = underWay.orElseGet(this::begin);
         underWay = Optional.of(report);
-        var unused = report.whenComplete((made, bug) -> loop.execute(() -> {
+        var _ = report.whenComplete((made, bug) -> loop.execute(() -> {
             underWay = underWay.filter(next -> !next.isDone());
             answer.accept(bug == null ? new Result.Ok<>(made) : failed(bug));
         }));

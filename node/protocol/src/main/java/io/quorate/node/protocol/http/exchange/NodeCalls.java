@@ -116,6 +116,7 @@ public final class NodeCalls {
     }
 
     /** Starts a call and asks for its first response. {@code onEnd} gets the refusal, if there is one. */
+    @SuppressWarnings("ReferenceEquality") // A later call may have replaced this one.
     private <Q, P> void start(
             MethodDescriptor<Q, P> method,
             Q request,

@@ -321,10 +321,10 @@ public final class JsonInput {
                     depth--;
                 }
                 case NAME -> {
-                    var unused = json.nextName();
+                    var _ = json.nextName();
                 }
                 case STRING -> {
-                    var unused = json.nextString();
+                    var _ = json.nextString();
                 }
                 case NUMBER, BOOLEAN, NULL, END_DOCUMENT -> json.skipValue();
             }

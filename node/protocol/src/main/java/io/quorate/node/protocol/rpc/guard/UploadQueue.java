@@ -146,7 +146,7 @@ final class UploadQueue extends Http2ConnectionAdapter {
         }
         if (unacknowledgedSettings > 0 && --unacknowledgedSettings == 0 && narrow) {
             recentBytes = 0;
-            var unused = context.executor().schedule(this::check, 1, TimeUnit.SECONDS);
+            var _ = context.executor().schedule(this::check, 1, TimeUnit.SECONDS);
         }
     }
 

@@ -66,7 +66,7 @@ class WaitingStreamTest {
         Server server = port.build().start();
         try (RawConnection client = new RawConnection(loop, server.getPort())) {
             String service = "/" + LogServiceGrpc.SERVICE_NAME;
-            var unused = client.call(service + "/AppendSession", Map.of(), session(), false);
+            var _ = client.call(service + "/AppendSession", Map.of(), session(), false);
 
             Await.until("less than half waits", () -> BATCHES - node.appends.size() < ROOM / 2);
 
