@@ -422,3 +422,14 @@ tests:
       - expr: count by (job, link) (ALERTS{alertname="QuorateLinkBehind", alertstate="firing"})
         eval_time: 66m
         exp_samples: [{ labels: '{job="quorate", link="old"}', value: 1 }]
+
+  # A new topic stays in its first copy, and the others go on.
+  - interval: 1m
+    input_series:
+      - { series: 'quorate_link_copied_until_timestamp_seconds{job="quorate", instance="a", link="old"}', values: 0+60x180 }
+      - { series: 'quorate_link_copying_topics{job="quorate", instance="a", link="old"}', values: 0x59 1x120 }
+    alert_rule_test: [{ alertname: QuorateLinkBehind, eval_time: 64m, exp_alerts: [] }]
+    promql_expr_test:
+      - expr: count by (job, link) (ALERTS{alertname="QuorateLinkBehind", alertstate="firing"})
+        eval_time: 66m
+        exp_samples: [{ labels: '{job="quorate", link="old"}', value: 1 }]

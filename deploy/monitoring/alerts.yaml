@@ -154,10 +154,11 @@ groups:
         expr: >-
           time() - max by (job, link) (quorate_link_copied_until_timestamp_seconds) > 60
           or max by (job, link) (quorate_link_halted_topics) > 0
+          or max by (job, link) (quorate_link_copying_topics) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The link {{ $labels.link }} of {{ $labels.job }} is more than a minute behind its source, or has a halted topic.
+          summary: The link {{ $labels.link }} of {{ $labels.job }} is more than a minute behind its source, or has a topic that is halted or in its first copy.
           runbook_url: http://localhost:7600/console/docs/guides/troubleshooting.md#a-link-is-behind
           console: /console/#/links
 

@@ -49,6 +49,9 @@ public final class LinkLeader {
     private final Standby standby;
     private final long sinceMillis;
 
+    /** When this leader saw each topic first that is in its first copy. */
+    private final Map<String, Long> firstCopies = new TreeMap<>();
+
     /** The answers to the promotions that are under way, by whether they are forced. A forced one must not wait for a source. */
     private final Map<Boolean, Consumer<Result<PromoteLinkResponse>>> promoting = new TreeMap<>();
 
@@ -138,6 +141,18 @@ public final class LinkLeader {
         return finished.build();
     }
 
+    /** Returns how long the oldest first copy has lasted. "Copied until" goes on without such a topic, so it does not tell. */
+    private long noteFirstCopies(LinkDescription link) {
+        long nowMillis = node.time().millis();
+        Set<String> copying = new TreeSet<>();
+        link.getTopicsList().stream()
+                .filter(topic -> topic.getState() == LinkedTopic.State.STATE_COPYING)
+                .forEach(topic -> copying.add(topic.getName()));
+        firstCopies.keySet().retainAll(copying);
+        copying.forEach(topic -> firstCopies.putIfAbsent(topic, nowMillis));
+        return nowMillis - firstCopies.values().stream().min(Long::compare).orElse(nowMillis);
+    }
+
     /** Keeps the warning in the cluster's status current. */
     public void warn() {
         LinkDescription now = describe();
@@ -145,6 +160,7 @@ public final class LinkLeader {
         now.getTopicsList().forEach(topic -> states.add(topic.getState()));
         boolean isCopying =
                 states.contains(LinkedTopic.State.STATE_COPYING) || states.contains(LinkedTopic.State.STATE_FOLLOWING);
+        long longestFirstCopyMillis = noteFirstCopies(now);
         String why = "";
         if (now.getFenced()) {
             why = "has fenced its topics for a reversal that is not finished";
@@ -156,6 +172,8 @@ public final class LinkLeader {
             why = "has copied a topic anew that its queues lack";
         } else if (isCopying && node.time().millis() - Math.max(sinceMillis, now.getCopiedUntilMs()) > BEHIND_MILLIS) {
             why = "is more than a minute behind its source";
+        } else if (longestFirstCopyMillis > BEHIND_MILLIS) {
+            why = "has topics whose first copy has lasted for more than a minute";
         } else if (now.getTopicsList().stream().anyMatch(LinkLeader::isWrittenAtSource)) {
             why = "has promoted topics that may have further records at the source, or still get them";
         }

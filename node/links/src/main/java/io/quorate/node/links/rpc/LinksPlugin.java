@@ -83,10 +83,18 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                                 "quorate_link_halted_topics",
                                 "The topics that are halted, or that a link cannot create. Only the metadata leader has it.",
                                 links,
-                                link -> link.getTopicsList().stream()
-                                                .filter(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED)
-                                                .count()
-                                        + link.getMissingTopicsCount()));
+                                link -> count(link, LinkedTopic.State.STATE_HALTED) + link.getMissingTopicsCount()),
+                        gauge(
+                                "quorate_link_copying_topics",
+                                "The topics of a link that are in their first copy. Only the metadata leader has it.",
+                                links,
+                                link -> count(link, LinkedTopic.State.STATE_COPYING)));
+    }
+
+    private static long count(LinkDescription link, LinkedTopic.State state) {
+        return link.getTopicsList().stream()
+                .filter(topic -> topic.getState() == state)
+                .count();
     }
 
     /** The time of such a link stands still, which must raise no alert. */

@@ -271,6 +271,22 @@ class LinkTest {
         assertFalse(warnings().contains("link"), this::warnings);
     }
 
+    @Test
+    @DisplayName("warns in the cluster's status while a first copy has lasted for a minute, although its time goes on")
+    void longFirstCopy() {
+        IntStream.range(0, 900).forEach(number -> orders.add(Kind.COMMITTED, "k", "x".repeat(1_000)));
+        linked.create(request -> request.setMaxBytesPerSecond(10_000)).value();
+
+        cluster.run(55_000);
+        assertFalse(warnings().contains("link"), this::warnings);
+        cluster.run(10_000);
+        assertHas(warnings(), "link \"old\" has topics whose first copy has lasted");
+
+        cluster.run(40_000);
+        assertEquals(0, linked.listed().getUncoveredTopics());
+        assertFalse(warnings().contains("link"), this::warnings);
+    }
+
     // ---- a changed history
 
     private static Stream<Arguments> changedHistories() {
