@@ -510,6 +510,18 @@ class LauncherTest {
                 ran.lines());
     }
 
+    @Test
+    @DisplayName("asks a script in the place of java for its version, and refuses an old one")
+    void oldJavaBehindScript() throws Exception {
+        Files.delete(home.resolve("jdk/release"));
+        Files.writeString(
+                home.resolve("jdk/bin/java"), "#!/bin/sh\necho 'openjdk version \"17.0.1\" 2021-10-19' >&2\n");
+
+        assertEquals(
+                "error[OLD_JAVA]: " + home.resolve("jdk/bin/java") + " is Java 17.0.1",
+                run(Map.of(), "version").lines().getFirst());
+    }
+
     private static List<Path> files(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.toList();

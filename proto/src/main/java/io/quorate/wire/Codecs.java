@@ -39,7 +39,7 @@ final class Codecs {
 
     private static String needsOf(Compression compression) {
         return switch (compression) {
-            case SNAPPY -> "the library org.xerial.snappy:snappy-java";
+            case SNAPPY -> "the library org.xerial.snappy:snappy-java, in version 1.1.10.13 or newer";
             case ZSTD ->
                 "the library com.github.luben:zstd-jni, and a directory for its native code that is writable and not"
                         + " mounted noexec; if java.io.tmpdir is not such a directory, set TMPDIR for the quorate command,"

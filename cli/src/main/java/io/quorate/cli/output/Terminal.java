@@ -6,7 +6,6 @@ import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -71,15 +70,14 @@ public final class Terminal {
     }
 
     /**
-     * The streams of this process. The launcher tells which of them are terminals: Java 17 cannot ask for each stream.
+     * The streams of this process. The launcher tells which of them are terminals: Java cannot ask for each stream.
      */
     public static Terminal ofProcess() {
         boolean outIsTty = Boolean.getBoolean("quorate.stdout.tty");
         String noColour = System.getenv("NO_COLOR");
         boolean colour = outIsTty && (noColour == null || noColour.isEmpty()) && !"dumb".equals(System.getenv("TERM"));
         Terminal terminal = new Terminal(
-                // In Java 17, readNBytes of a bare file stream asks for the position, which a pipe does not have.
-                new FilterInputStream(new FileInputStream(FileDescriptor.in)) {},
+                new FileInputStream(FileDescriptor.in),
                 new StandardOutput(),
                 new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
                 outIsTty,

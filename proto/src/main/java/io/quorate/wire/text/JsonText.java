@@ -7,9 +7,9 @@ import java.io.Reader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds a text to Gson so that objects, arrays and numbers can be taken as they are written. Gson tells no positions, but
- * reads only when it has used up its buffer. Each read here ends with the next bracket or comma. So when Gson reports a
- * bracket or a number, that is the last one that it has got.
+ * Feeds a text to Gson so that objects, arrays and numbers can be taken as they are written. Gson reads only when it has
+ * used up its buffer. Each read here ends with the next bracket or comma. So when Gson reports a bracket or a number,
+ * that is the last one that it has got.
  *
  * <p>Gson refuses some long numbers, such as 10^70 in digits. So it gets only their first digits to check, and callers
  * take each number from {@link #lastNumber}.

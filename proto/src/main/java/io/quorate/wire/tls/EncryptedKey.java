@@ -21,7 +21,7 @@ import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Decrypts private keys with the JDK's ciphers. Java 17 itself reads only some of the parameters that OpenSSL writes.
+ * Decrypts private keys with the JDK's ciphers. Java itself reads only some of the parameters that OpenSSL writes.
  * A {@link NoSuchAlgorithmException} stands for an encryption that is not supported. Any other exception stands for a
  * wrong password or for damage.
  */

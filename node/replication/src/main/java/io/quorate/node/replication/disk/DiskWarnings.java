@@ -18,8 +18,8 @@ public final class DiskWarnings {
                 warnings.raise(
                         "disk.copies",
                         "cannot tell a restored copy of its data directory from the original, because the file system"
-                                + " or Java gives no creation times: use ext4, XFS, Btrfs or ZFS and a current update"
-                                + " of Java, or treat a restored directory as a lost disk (docs/guides/guarantees.md)");
+                                + " gives no creation times: use ext4, XFS, Btrfs or ZFS,"
+                                + " or treat a restored directory as a lost disk (docs/guides/guarantees.md)");
             }
             if (config.directIo() && disk.directBlockBytes(directory.root()) == 0) {
                 warnings.raise(
