@@ -46,12 +46,6 @@
       <artifactId>snappy-java</artifactId>
     </dependency>
     <dependency>
-      <!-- Only nodes and the command use JsonText, and gRPC brings Gson to them. -->
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
       <scope>test</scope>

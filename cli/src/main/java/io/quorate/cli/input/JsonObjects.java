@@ -4,6 +4,7 @@ package io.quorate.cli.input;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.stream.JsonReader;
+import io.quorate.node.protocol.http.json.StrictJson;
 import io.quorate.wire.text.JsonText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,7 +35,7 @@ final class JsonObjects {
         /** @param parser must read the whole object */
         <T> T parse(Parser<T> parser) {
             JsonText text = new JsonText(json);
-            JsonReader reader = text.strictReader();
+            JsonReader reader = StrictJson.readerOf(text);
             try {
                 return parser.parse(reader, text);
             } catch (IOException malformed) {

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.wire.text;
 
-import com.google.gson.Strictness;
-import com.google.gson.stream.JsonReader;
 import java.io.Reader;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /**
  * Feeds a text to Gson so that objects, arrays and numbers can be taken as they are written. Gson reads only when it has
@@ -13,9 +11,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Gson refuses some long numbers, such as 10^70 in digits. So it gets only their first digits to check, and callers
  * take each number from {@link #lastNumber}.
- *
- * <p>At the end of a string, a strict Gson refuses half of a surrogate pair. But callers keep bytes in such halves, or refuse
- * them in their own words. So Gson gets the closing quote of such a string alone, and is less strict for that one character.
  */
 public final class JsonText extends Reader {
     private static final String SPACE = " \t\r\n\uFEFF";
@@ -38,7 +33,7 @@ public final class JsonText extends Reader {
     /** Whether the open string has a surrogate, or an escape that may be one. */
     private boolean mayHaveSurrogate;
 
-    private @Nullable JsonReader reader;
+    private Consumer<Boolean> listener = _ -> {};
 
     /** The digits in a row that were read last, and the position behind the last digit outside of a string. */
     private int digits;
@@ -49,19 +44,15 @@ public final class JsonText extends Reader {
         this.text = text;
     }
 
-    /** Returns a reader for the next value. It replaces the reader that was returned last. */
-    public JsonReader strictReader() {
-        reader = new JsonReader(this);
-        reader.setStrictness(Strictness.STRICT);
-        return reader;
+    /** The closing quote of a string that may have surrogates is read alone. Each read tells the listener whether it is one. */
+    public void onRead(Consumer<Boolean> listener) {
+        this.listener = listener;
     }
 
     @Override
     public int read(char[] buffer, int offset, int length) {
         boolean isQuoteAlone = isAtEndOfSurrogates();
-        if (reader != null) {
-            reader.setStrictness(isQuoteAlone ? Strictness.LEGACY_STRICT : Strictness.STRICT);
-        }
+        listener.accept(isQuoteAlone);
         int count = 0;
         while (count < length && position < text.length()) {
             char next = text.charAt(position++);

@@ -59,7 +59,7 @@ public final class JsonInput {
                             : "is not UTF-8; convert it, or send bytes as valueBase64");
         }
         text = new JsonText(body.toStringUtf8());
-        json = text.strictReader();
+        json = StrictJson.readerOf(text);
     }
 
     /** Reads one JSON object. An empty body counts as an empty object. */
@@ -92,7 +92,7 @@ public final class JsonInput {
         for (int index = 0; input.text.skipSpace(); index++) {
             String place = list.name() + "[" + index + "]";
             input.firstLine = input.text.line();
-            input.json = input.text.strictReader();
+            input.json = StrictJson.readerOf(input.text);
             try {
                 input.count(place);
                 list.put(message, input.value(list, message, place));

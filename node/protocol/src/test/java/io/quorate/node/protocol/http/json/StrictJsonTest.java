@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-package io.quorate.wire.text;
+package io.quorate.node.protocol.http.json;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.MalformedJsonException;
+import io.quorate.wire.text.JsonText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("The strict reader of a JSON text")
-class JsonTextTest {
+class StrictJsonTest {
     private static final String HALF = String.valueOf((char) 0xdcff);
 
     @Test
@@ -39,7 +40,7 @@ class JsonTextTest {
     }
 
     private static List<String> strings(String object) throws IOException {
-        JsonReader reader = new JsonText(object).strictReader();
+        JsonReader reader = StrictJson.readerOf(new JsonText(object));
         List<String> strings = new ArrayList<>();
         reader.beginObject();
         while (reader.hasNext()) {
