@@ -73,8 +73,9 @@ final class Pkcs12 {
         if (password.chars().anyMatch(c -> c < ' ' || c > '~')) {
             return new TlsFileException(
                     file,
-                    "is PKCS#12, which Java opens only with a password of printable ASCII"
-                            + KeyPassword.noteOn(password) + "; " + CONVERT);
+                    "is PKCS#12, and does not open with the password" + KeyPassword.noteOn(password)
+                            + "; correct that. If the file has the legacy form, Java needs a password of printable ASCII; "
+                            + CONVERT.replace("-nodes", "-legacy -nodes"));
         } else if (!locked) {
             return new TlsFileException(file, "is PKCS#12, but damaged or in a form that Java cannot read; " + CONVERT);
         }

@@ -246,11 +246,22 @@ class PemTest {
         assertTrue(message.contains("does not open with the password") && !message.contains("planted"), message);
     }
 
+    @Test
+    @DisplayName("of PKCS#12 open with a password beyond ASCII")
+    @Tag("tools")
+    void unicodePassword() throws Exception {
+        Optional<Path> password = password("pl\u00e4nted");
+        openssl("pkcs12 -export -in crt -inkey key -passout file:password -out locked");
+        Path locked = directory.resolve("locked");
+
+        assertEquals(NODE.chain(), CertifiedKey.read(locked, locked, password).chain());
+    }
+
     @ParameterizedTest(name = "{1}")
     @DisplayName("with a password that Java cannot use are refused with a command that converts them:")
     @CsvSource({
         "pkcs8 -topk8 -in key -scrypt, scrypt, planted",
-        "pkcs12 -export -in crt -inkey key, printable ASCII, pl\u00e4nted"
+        "pkcs12 -export -in crt -inkey key -legacy, printable ASCII, pl\u00e4nted"
     })
     @Tag("tools")
     void unsupported(String command, String problem, String secret) throws Exception {
