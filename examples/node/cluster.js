@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { checkServerIdentity } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
@@ -18,22 +20,25 @@ const CHANNEL = { 'grpc.max_reconnect_backoff_ms': 1000, 'grpc.max_receive_messa
 const NO_ANSWER = ['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'CANCELLED', 'INTERNAL', 'UNKNOWN'];
 
 /** Either variable switches TLS on, so a token never travels in plain text. */
-function credentialsOf({ QUORATE_CA_FILE: caFile, QUORATE_TOKEN: token }) {
+function credentialsOf(host, { QUORATE_CA_FILE: caFile, QUORATE_TOKEN: token }) {
   if (!caFile && !token) return grpc.credentials.createInsecure();
   const login = new grpc.Metadata();
   if (token) login.set('authorization', `Bearer ${token.trim()}`);
-  const tls = grpc.credentials.createSsl(caFile ? readFileSync(caFile) : null);
+  const verify = { checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate) };
+  const tls = grpc.credentials.createSsl(caFile ? readFileSync(caFile) : null, null, null, verify);
   return tls.compose(grpc.credentials.createFromMetadataGenerator((_, done) => done(null, login)));
 }
 
 /** Talks to one node until that node fails, and then to the next. Any node finds the leader. */
 export class Cluster {
   constructor(addresses) {
-    const credentials = credentialsOf(process.env);
-    this.nodes = addresses.map((address) => ({
-      log: new LogService(address, credentials, CHANNEL),
-      topics: new TopicService(address, credentials, CHANNEL),
-    }));
+    this.nodes = addresses.map((address) => {
+      const host = address.replace(/:\d+$/, '').replace(/^\[|]$/g, '');
+      const credentials = credentialsOf(host, process.env);
+      // grpc-js would send an IP address as TLS's server name, which Node.js refuses. The certificate must still have the address.
+      const channel = isIP(host) ? { ...CHANNEL, 'grpc.ssl_target_name_override': 'node.invalid' } : CHANNEL;
+      return { log: new LogService(address, credentials, channel), topics: new TopicService(address, credentials, channel) };
+    });
   }
 
   /** Sends the same request until it is answered, for a minute at most. */
