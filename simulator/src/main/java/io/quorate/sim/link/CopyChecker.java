@@ -99,13 +99,7 @@ final class CopyChecker {
             List<SourceLog> logs = kafka.logsOf(topic.getName());
             if (topic.getState() == LinkedTopic.State.STATE_HALTED) {
                 region.cluster.sightings.met(RareState.LINK_HALTED);
-                Violation.require(
-                        logs.stream().anyMatch(log -> log.hasChanged() || damaged.contains(log.partition.toString()))
-                                || (breaks > 0 && summary.contains("promoted before a recovery")),
-                        Invariant.CHANGED_HISTORY_HALTS,
-                        "the source has lost nothing of %s, but: %s",
-                        topic.getName(),
-                        summary);
+                checkHalt(topic.getName(), logs, summary);
             }
             long untilMillis = topic.getState() == LinkedTopic.State.STATE_FOLLOWING ? link.getCopiedUntilMs() : 0;
             for (SourceLog log : logs) {
@@ -124,15 +118,55 @@ final class CopyChecker {
         }
     }
 
-    /** The group id keeps the read from a topic that is copied anew. */
+    private void checkHalt(String topic, List<SourceLog> logs, String summary) {
+        if (logs.stream().anyMatch(log -> log.hasChanged() || damaged.contains(log.partition.toString()))
+                || (breaks > 0 && summary.contains("promoted before a recovery"))) {
+            return;
+        }
+        List<TopicPartition> differing = logs.stream()
+                .map(log -> log.partition)
+                .filter(name -> breaks > 0 && summary.contains(name + ": the source has another record"))
+                .toList();
+        Violation.require(
+                !differing.isEmpty(),
+                Invariant.CHANGED_HISTORY_HALTS,
+                "the source has lost nothing of %s, but: %s",
+                topic,
+                summary);
+        differing.forEach(this::requireOwnRecord);
+    }
+
+    /** A lost journal can take a promotion from the registry and from the log, and leave a record that was written after it. */
+    private void requireOwnRecord(TopicPartition name) {
+        int changesBefore = breaks + losses;
+        groupIdOf(name)
+                .ifPresent(groupId ->
+                        region.ask(ReadLog.of(new TopicPartition(name.topic(), name.partition(), groupId)), result -> {
+                            if (result instanceof Result.Ok<ReadLog> copy && breaks + losses == changesBefore) {
+                                Violation.require(
+                                        copy.value().rows().values().stream().anyMatch(row -> isOwn(region, row)),
+                                        Invariant.CHANGED_HISTORY_HALTS,
+                                        "%s is halted, but has no record of its own, and its source has lost nothing",
+                                        name);
+                                region.note(name + " has a record of its own");
+                            }
+                        }));
+    }
+
+    /** The group id keeps a read from a topic that is copied anew. */
+    private Optional<Long> groupIdOf(TopicPartition name) {
+        return region.cluster
+                .registry()
+                .flatMap(registry -> registry.topic(name.topic()))
+                .filter(topic -> name.partition() < topic.partitions().size())
+                .map(topic -> topic.partitions().get(name.partition()).groupId());
+    }
+
     private void read(SourceLog source, long untilMillis) {
         TopicPartition name = source.partition;
         int changesBefore = breaks + losses;
-        region.cluster
-                .registry()
-                .flatMap(registry -> registry.topic(name.topic()))
-                .filter(topic -> name.partition() < topic.partitions().size() && reading.add(name))
-                .map(topic -> topic.partitions().get(name.partition()).groupId())
+        groupIdOf(name)
+                .filter(_ -> reading.add(name))
                 .ifPresent(groupId ->
                         region.ask(ReadLog.of(new TopicPartition(name.topic(), name.partition(), groupId)), result -> {
                             reading.remove(name);
