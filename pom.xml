@@ -86,8 +86,6 @@
       -Xep:FutureReturnValueIgnored:OFF
       <!-- It takes every lambda and every list for mutable. -->
       -Xep:ImmutableEnumChecker:OFF
-      <!-- It reports List.of() for an empty result beside a new list, and its cure is a copy. -->
-      -Xep:MixedMutabilityReturnType:OFF
       <!-- Their cures are a comment, an annotation of Error Prone, and speed where none is needed. -->
       -Xep:ListRemoveAmbiguous:OFF -Xep:AnnotateFormatMethod:OFF -Xep:BoxingComparator:OFF
     </quorate.error-prone>

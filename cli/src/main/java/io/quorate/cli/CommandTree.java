@@ -188,6 +188,7 @@ final class CommandTree {
     }
 
     /** Translates {@code --version} and {@code help VERB}, which other commands know, to verbs. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static List<String> asVerbs(List<String> arguments) {
         String first = arguments.isEmpty() ? "" : arguments.get(0);
         if (first.equals("--version") || first.equals("-V")) {

@@ -198,6 +198,7 @@ class GuardTableTest {
     }
 
     /** In Java, the texts of each statement, joined. In other files, each line. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static List<String> messagesOf(Path file) {
         String code = read(file);
         if (!code.contains("quorate ")) {

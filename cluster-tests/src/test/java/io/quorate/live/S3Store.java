@@ -140,6 +140,7 @@ public final class S3Store implements AutoCloseable {
         }
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     private List<String> command() {
         if (kind == Kind.MINIO) {
             return List.of(

@@ -129,6 +129,7 @@ public final class RecordCursor {
     }
 
     /** Copies of the current record's headers. Names that are not UTF-8 have replacement characters. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public List<RecordHeader> headers() {
         if (headerCount == 0) {
             return List.of();

@@ -87,6 +87,7 @@ final class ReadRounds {
     }
 
     /** Removes and returns the reads that are confirmed, each with its index. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     List<Granted> granted(long confirmedRound, long commitIndex) {
         if (inRounds.isEmpty() || commitIndex < startIndex) {
             return List.of();

@@ -349,6 +349,7 @@ public final class BenchVerb extends ClientVerb {
     }
 
     /** The partitions to which the run may append. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static Set<Integer> partitionsOf(TopicInfo topic, PartitionTarget where) {
         if (where.partition().isPresent()) {
             return Set.of(where.partition().getAsInt());

@@ -281,6 +281,7 @@ final class Verification {
     }
 
     /** Returns the offsets of a group that differ although they should be equal by now. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private Map<GroupOffset, Mismatch> mismatches(String group, boolean hasMembers, boolean isFirstLook)
             throws IOException {
         SortedMap<Partition, Long> originals =

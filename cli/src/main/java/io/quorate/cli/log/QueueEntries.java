@@ -21,6 +21,7 @@ final class QueueEntries {
     private QueueEntries() {}
 
     /** Returns the fields of each line. There is none for any other entry. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     static List<Map<String, Object>> describe(StoredEntry entry, Payload payload) {
         List<QueueCommand> commands;
         try {

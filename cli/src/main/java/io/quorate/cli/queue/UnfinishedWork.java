@@ -16,6 +16,7 @@ import java.util.Optional;
 /** Names the queues that may lose work when records of a topic are deleted. */
 public record UnfinishedWork(ClientConfig config, List<String> addresses, Duration timeout) {
     /** Returns the price of a change, and one sentence for each such queue. A change without a price gets none. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public List<String> addTo(Optional<String> price, String topic) {
         if (price.isEmpty()) {
             return List.of();

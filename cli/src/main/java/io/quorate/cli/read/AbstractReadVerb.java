@@ -238,6 +238,7 @@ abstract class AbstractReadVerb extends ClientVerb {
         }
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static List<Integer> numbers(Partitions all, PartitionTarget where, Selection selection) {
         if (where.partition().isPresent()) {
             return List.of(where.partition().getAsInt());

@@ -137,6 +137,7 @@ public final class CodeFlow {
     }
 
     /** Empty for anything but a whole request with a query. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static Map<String, String> queryFrom(Socket browser) {
         try {
             browser.setSoTimeout(READ_MILLIS);

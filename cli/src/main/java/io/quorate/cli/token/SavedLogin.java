@@ -65,6 +65,7 @@ public final class SavedLogin {
     }
 
     /** The logins that may be sent to a cluster. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public static List<SavedLogin> of(Path directory, Cluster asked) throws IOException {
         List<SavedLogin> found = new ArrayList<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.json")) {

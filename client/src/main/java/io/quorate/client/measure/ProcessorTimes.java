@@ -53,6 +53,7 @@ public final class ProcessorTimes {
         return times;
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static List<Path> tasksOf(ProcessHandle process) {
         List<Path> found = new ArrayList<>();
         try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc/" + process.pid() + "/task"))) {

@@ -44,6 +44,7 @@ final class Intake {
         return record.timestampMillis() < 0 ? System.currentTimeMillis() : record.timestampMillis();
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     static List<RecordHeader> headers(LogRecord record) {
         List<LogRecord.Header> headers = record.headers();
         if (headers.isEmpty()) {

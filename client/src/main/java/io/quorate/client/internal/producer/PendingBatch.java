@@ -260,6 +260,7 @@ final class PendingBatch {
      * <p>The parts share the fate of this batch: the log recognises records by their sequence, however they are
      * divided.
      */
+    @SuppressWarnings("MixedMutabilityReturnType")
     List<PendingBatch> split(int maxBytes) {
         if (!canBeSplitTo(maxBytes)) {
             return List.of(this);

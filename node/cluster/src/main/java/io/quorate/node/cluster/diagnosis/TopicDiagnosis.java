@@ -19,6 +19,7 @@ public final class TopicDiagnosis {
     private TopicDiagnosis() {}
 
     /** Returns an explanation for each requested partition; a single one if the topic or partition does not exist. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public static List<Explanation> of(Evidence evidence, String name, OptionalInt partition) {
         Optional<Topic> topic = evidence.topic(name);
         if (topic.isEmpty()) {

@@ -51,6 +51,7 @@ public final class CommittedFile {
     }
 
     /** By group id. A damaged file proves nothing, like a missing one. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     Map<Long, Long> read() {
         try {
             return file.read(CommittedOffsets::parseFrom).stream()

@@ -148,6 +148,7 @@ final class OffsetRewind {
         }
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     private List<Command> commandsFor(Group group) {
         List<Command.NewOffset> offsets = new ArrayList<>();
         group.offsets().forEach((partition, stored) -> breaks.breakBefore(partition, stored)

@@ -98,6 +98,7 @@ public final class OpenBatch {
      * Keeps the records with these indexes, in as few batches as {@link BatchFilter} can. An untouched batch keeps its
      * bytes. New ones are decoded again and compared with this one, because a bug here would reach all replicas.
      */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public List<OpenBatch> keep(BitSet indexes) {
         if (records == null || indexes.cardinality() == stored.recordCount()) {
             return List.of(this);

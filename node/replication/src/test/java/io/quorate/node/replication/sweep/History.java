@@ -107,6 +107,7 @@ final class History implements PackStep.Source {
     }
 
     /** An undecodable batch is one item, at its last offset. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     static List<Item> itemsOf(StoredBatch batch) {
         List<Item> items = new ArrayList<>();
         try {

@@ -194,6 +194,7 @@ public record LoginClient(LoginIssuer issuer) {
         }
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static Map<String, Object> membersOf(String body) {
         try {
             return new TreeMap<>(JSONObjectUtils.parse(body));

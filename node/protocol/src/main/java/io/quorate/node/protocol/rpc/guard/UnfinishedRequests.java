@@ -91,6 +91,7 @@ final class UnfinishedRequests extends ServerStreamTracer.Factory {
     }
 
     /** Returns the steps that end calls, if some must end. That is never the last holder, so the largest request passes. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private synchronized List<Runnable> evict() {
         if (usedBytes <= limitBytes || holders.size() <= 1) {
             return List.of();
