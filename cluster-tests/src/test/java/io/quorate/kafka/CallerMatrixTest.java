@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.kafka;
 
+import static io.quorate.kafka.RawClient.errorsIn;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -97,9 +98,6 @@ class CallerMatrixTest {
             Errors.GROUP_AUTHORIZATION_FAILED,
             Errors.CLUSTER_AUTHORIZATION_FAILED,
             Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-
-    /** Responses have their errors at many depths. Their text shows them all. */
-    private static final Pattern ERROR = Pattern.compile("[eE]rrorCode=(-?\\d+)");
 
     /** One connection for each set of rights. */
     private static final Map<List<String>, RawClient> USERS = new LinkedHashMap<>();
@@ -567,14 +565,6 @@ class CallerMatrixTest {
 
     private static boolean isDenial(ApiMessage answer) {
         return errorsIn(answer).stream().anyMatch(DENIALS::contains);
-    }
-
-    private static Set<Errors> errorsIn(ApiMessage answer) {
-        return ERROR.matcher(answer.toString())
-                .results()
-                .map(code -> Errors.forCode(Short.parseShort(code.group(1))))
-                .filter(error -> error != Errors.NONE)
-                .collect(Collectors.toSet());
     }
 
     @Test

@@ -19,6 +19,9 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.util.ArrayDeque;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -30,10 +33,14 @@ import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /** One connection to a Kafka port that sends exactly the requests and versions that a test chooses. It never retries. */
 public final class RawClient implements AutoCloseable {
+    /** Responses have their errors at many depths. Their text shows them all. */
+    private static final Pattern ERROR = Pattern.compile("[eE]rrorCode=(-?\\d+)");
+
     private static final int TIMEOUT_MILLIS = Math.toIntExact(Await.HANG.toMillis());
 
     private final Socket socket;
@@ -96,6 +103,14 @@ public final class RawClient implements AutoCloseable {
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    static Set<Errors> errorsIn(ApiMessage answer) {
+        return ERROR.matcher(answer.toString())
+                .results()
+                .map(code -> Errors.forCode(Short.parseShort(code.group(1))))
+                .filter(error -> error != Errors.NONE)
+                .collect(Collectors.toSet());
     }
 
     /** The versions of an API that the node advertises and serves. */

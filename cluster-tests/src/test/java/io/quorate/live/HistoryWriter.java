@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.live;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.bench.TransactionChecker;
@@ -132,7 +133,7 @@ final class HistoryWriter implements AutoCloseable {
     }
 
     private boolean call(String command) {
-        String answer = driver.ask(command);
+        String answer = assertDoesNotThrow(() -> driver.ask(command), name);
         if (!answer.equals("done")) {
             System.out.println(name + ", transaction " + number + ", " + command + ": " + answer);
         }

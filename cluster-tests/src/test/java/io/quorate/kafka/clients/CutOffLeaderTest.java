@@ -3,9 +3,12 @@ package io.quorate.kafka.clients;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.kafka.Coordinators;
 import io.quorate.live.Pace;
 import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestNode;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +41,30 @@ class CutOffLeaderTest {
         }
         cluster.heal();
         assertEquals(Count.NONE, topic.count(topic.log()));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource(names = {"JAVA_3_9", "JAVA_4_4", "CONFLUENT"})
+    @DisplayName("finds the new coordinator of its transaction, although it is connected only to the old one")
+    @MostlyWaits
+    void leavesTheCoordinator(Client client) throws IOException {
+        NumberedTopic topic = new NumberedTopic(cluster);
+        cluster.createTopic(topic.name, 1);
+        Coordinators.create(cluster);
+        TestNode node = Coordinators.of(cluster, topic.name);
+        Coordinators.prefer(cluster, topic.name, 0, node);
+        List<String> options =
+                List.of("bootstrap=" + node.kafkaAddress(), "topic=" + topic.name, "transaction=" + topic.name);
+        try (Driver producer = client.start("transact", options)) {
+            assertEquals("done", producer.ask("send 0"), producer::errors);
+
+            node.isolate();
+
+            assertEquals("done", producer.ask("commit"), producer::errors);
+            producer.finish();
+        }
+        cluster.heal();
+        assertEquals(List.of(0), topic.log().stream().map(Seen::number).toList());
     }
 
     private static void feed(NumberedTopic topic, Driver producer, int records) {

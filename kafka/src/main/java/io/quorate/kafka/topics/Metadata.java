@@ -239,13 +239,6 @@ final class Metadata {
             KeyedRows.fillByName(response.topics(), rows, MetadataResponseTopic::name, MetadataResponseTopic::setName);
             addresses.onListed(listed, request.connection().origin());
             request.answer(response);
-            boolean isUseless = Brokers.isCutOff(lookup.topology())
-                    && topics.stream()
-                            .flatMap(topic -> topic.partitions().stream())
-                            .anyMatch(partition -> partition.leaderId() == 0);
-            request.connection()
-                    .state(StrandedClient.class, StrandedClient::new)
-                    .onAnswered(isUseless, host.loop());
         }
 
         private MetadataResponseTopic row(TopicView topic) {

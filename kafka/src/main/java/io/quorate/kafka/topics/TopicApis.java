@@ -19,5 +19,6 @@ public final class TopicApis {
         apis.add(CreateTopicsRequestData.class, 0, 7, new CreateTopics(host)::serve);
         apis.add(DeleteTopicsRequestData.class, 0, 6, new DeleteTopics(host)::serve);
         apis.add(CreatePartitionsRequestData.class, 0, 3, new CreatePartitions(host)::serve);
+        StrandedClient.watch(apis, host.loop());
     }
 }

@@ -3,10 +3,12 @@ package io.quorate.kafka.wire;
 
 import io.quorate.kafka.versions.OldVersion;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -45,6 +47,8 @@ public final class Apis {
     private final Map<Class<?>, ApiMessageType> typeOfRequest = new HashMap<>();
     private final Map<Short, Api<?>> byKey = new TreeMap<>();
     private final List<Consumer<ApiVersionsResponseData>> features = new ArrayList<>();
+    private final Map<ApiMessageType, BiConsumer<Connection, ApiMessage>> watchers =
+            new EnumMap<>(ApiMessageType.class);
     private Consumer<ProduceRequestData> prepare = request -> {};
     private Predicate<ApiVersionsRequestData> isMeant = request -> true;
 
@@ -79,6 +83,15 @@ public final class Apis {
 
     void prepare(ProduceRequestData request) {
         prepare.accept(request);
+    }
+
+    /** @param watcher runs when an answer of this API is on its way, and before the connection starts its next request */
+    public void afterAnswer(ApiMessageType type, BiConsumer<Connection, ApiMessage> watcher) {
+        watchers.merge(type, watcher, BiConsumer::andThen);
+    }
+
+    void onSent(ApiMessageType type, Connection connection, ApiMessage answer) {
+        watchers.getOrDefault(type, (_, _) -> {}).accept(connection, answer);
     }
 
     /** A client that means another node or cluster has an old address, and is sent back to its bootstrap servers (KIP-1242). */

@@ -297,6 +297,7 @@ public final class Connection {
             if (response != null) {
                 // A producer that misses its result sends the batches again, which may double their records.
                 outbox.send(response, request.api.type() == ApiMessageType.PRODUCE);
+                all.apis.onSent(request.api.type(), this, response.body());
             }
         }
     }

@@ -37,6 +37,10 @@ final class ResponseFrame {
                 header.size(cache, headerVersion) + (oldBody == null ? body.size(cache, version) : oldBody.remaining());
     }
 
+    ApiMessage body() {
+        return body;
+    }
+
     int bytes() {
         return Integer.BYTES + length;
     }
