@@ -9,6 +9,7 @@ import static org.junit.jupiter.params.provider.EnumSource.Mode.MATCH_NONE;
 import io.quorate.client.Admin;
 import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.kafka.Coordinators;
 import io.quorate.testkit.TestCluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,6 +38,7 @@ class ClientsTest {
     @BeforeAll
     static void start() {
         cluster = TestCluster.start(SlowTicks.THREE_NODES);
+        Coordinators.create(cluster);
     }
 
     @AfterAll
