@@ -18,9 +18,11 @@ import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.links.source.SourceCalls.Topic;
 import io.quorate.node.replication.link.LinkStep.Piece;
 import io.quorate.raft.log.Payload;
+import io.quorate.testkit.TestCluster;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordCursor;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,6 +61,17 @@ final class OpenSource implements AutoCloseable {
         assertTrue(
                 result.isRefusedAs(reason) && result.toString().contains(text),
                 () -> reason + " with \"" + text + "\" is not " + result);
+    }
+
+    /** Waits until the link "old" of this cluster has all that its source has now. */
+    static void awaitCopied(TestCluster here) {
+        Instant now = Instant.now();
+        Await.until("all is copied", Await.HANG, () -> here.client()
+                .links()
+                .describe("old")
+                .copiedUntil()
+                .filter(now::isBefore)
+                .isPresent());
     }
 
     Result<Cluster> describe(String... topics) {

@@ -2,6 +2,7 @@
 package io.quorate.kafka.source;
 
 import static io.quorate.kafka.source.OpenSource.assertRefused;
+import static io.quorate.kafka.source.OpenSource.awaitCopied;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -32,7 +33,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -130,16 +130,6 @@ class StandbyOverSocketsTest {
                         "sasl.mechanism=SCRAM-SHA-512",
                         "sasl.user=link",
                         "sasl.password=" + PASSWORD));
-    }
-
-    private static void awaitCopied(TestCluster here) {
-        Instant now = Instant.now();
-        Await.until("all is copied", Await.HANG, () -> here.client()
-                .links()
-                .describe("old")
-                .copiedUntil()
-                .filter(now::isBefore)
-                .isPresent());
     }
 
     private static String userOf(TestCluster cluster, Credentials credentials) {

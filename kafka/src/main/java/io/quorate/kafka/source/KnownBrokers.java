@@ -45,6 +45,10 @@ final class KnownBrokers {
 
     void lose(Address lost) {
         loseEach((broker, address) -> address.equals(lost));
+        if (lastDescriber.equals(Optional.of(lost))) {
+            // A Quorate that is cut off still answers, without leaders, and then closes the connection.
+            onNoDescription(lost);
+        }
     }
 
     private void loseEach(BiPredicate<Integer, Address> isLost) {
