@@ -197,6 +197,16 @@ class LinkVerbsTest {
     }
 
     @Test
+    @DisplayName("describe counts no offsets once all topics are promoted, because a forced promotion may lack some")
+    void describePromoted() {
+        link.getTopicsBuilder(0).setState(LinkedTopic.State.STATE_PROMOTED);
+
+        assertSays(
+                "progress      all topics are promoted, and no longer copied\n",
+                run("describe old").out());
+    }
+
+    @Test
     @DisplayName("promote repeats its call until the topics take appends, and says what it waits for")
     void promote() {
         promotions.addAll(List.of(BLOCKED, DECIDED, DONE));

@@ -107,6 +107,11 @@ final class LinkOutput {
     }
 
     private static String progress(LinkInfo link) {
+        if (!link.topics().isEmpty()
+                && link.topics().stream().allMatch(topic -> topic.state() == LinkInfo.State.PROMOTED)) {
+            // After a forced promotion, "0 offsets behind" would pass for a complete copy.
+            return "all topics are promoted, and no longer copied";
+        }
         boolean known = link.topics().stream().allMatch(topic -> behind(topic).isPresent());
         return Confirmation.count(link.offsetsBehind(), "offset") + " behind"
                 + (known ? "" : ", as far as the ends are known")
