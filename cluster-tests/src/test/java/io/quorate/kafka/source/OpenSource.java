@@ -4,6 +4,7 @@ package io.quorate.kafka.source;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.link.LinkInfo;
 import io.quorate.live.Await;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -66,12 +67,11 @@ final class OpenSource implements AutoCloseable {
     /** Waits until the link "old" of this cluster has all that its source has now. */
     static void awaitCopied(TestCluster here) {
         Instant now = Instant.now();
-        Await.until("all is copied", Await.HANG, () -> here.client()
-                .links()
-                .describe("old")
-                .copiedUntil()
-                .filter(now::isBefore)
-                .isPresent());
+        Await.until("all is copied", Await.HANG, () -> {
+            LinkInfo link = here.client().links().describe("old");
+            return link.uncoveredTopics() == 0
+                    && link.copiedUntil().filter(now::isBefore).isPresent();
+        });
     }
 
     Result<Cluster> describe(String... topics) {
