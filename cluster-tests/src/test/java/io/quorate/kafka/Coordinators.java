@@ -3,8 +3,8 @@ package io.quorate.kafka;
 
 import static io.quorate.kafka.RawClient.errorsIn;
 
-import io.quorate.client.Admin.PartitionInfo;
 import io.quorate.live.Await;
+import io.quorate.node.api.InternalTopic;
 import io.quorate.node.cluster.coordinator.CoordinatorRuntime;
 import io.quorate.node.transactions.api.TransactionApi;
 import io.quorate.testkit.TestCluster;
@@ -22,8 +22,8 @@ public final class Coordinators {
     private Coordinators() {}
 
     /**
-     * Creates the coordinators. Those of transactions stay where they are: any node may win a first election, and would hand
-     * over in the middle of the test.
+     * Creates the coordinators, and keeps them where they are. Any node may win a first election, and would hand over in the
+     * middle of the test.
      */
     public static void create(TestCluster cluster) {
         try (RawClient client = new RawClient(cluster.registryLeader().kafkaAddress())) {
@@ -33,8 +33,11 @@ public final class Coordinators {
                         .isEmpty());
             }
         }
-        for (int partition = 0; partition < partitions(cluster).size(); partition++) {
-            prefer(cluster, TransactionApi.TOPIC, partition, cluster.leader(TransactionApi.TOPIC, partition));
+        for (String topic : List.of(InternalTopic.GROUPS.topic(), TransactionApi.TOPIC)) {
+            int partitions = countPartitions(cluster, topic);
+            for (int partition = 0; partition < partitions; partition++) {
+                prefer(cluster, topic, partition, cluster.leader(topic, partition));
+            }
         }
     }
 
@@ -63,10 +66,10 @@ public final class Coordinators {
     }
 
     private static int partitionOf(TestCluster cluster, String name) {
-        return CoordinatorRuntime.partitionOf(name, partitions(cluster).size());
+        return CoordinatorRuntime.partitionOf(name, countPartitions(cluster, TransactionApi.TOPIC));
     }
 
-    private static List<PartitionInfo> partitions(TestCluster cluster) {
-        return cluster.client().admin().describeTopic(TransactionApi.TOPIC).partitions();
+    private static int countPartitions(TestCluster cluster, String topic) {
+        return cluster.client().admin().describeTopic(topic).partitions().size();
     }
 }
