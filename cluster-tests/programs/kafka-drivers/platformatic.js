@@ -51,7 +51,10 @@ async function consume() {
   } while (broken);
   // Closing waits for a commit that is under way, but not for the next one.
   while (stream.offsetsToCommit.size > 0) await once(stream, 'autocommit');
-  await consumer.close(true);
+  // A consumer that is closing repeats no request, so it would fail if its coordinator has just moved.
+  await stream.close();
+  await consumer.leaveGroup();
+  await consumer.close();
 }
 
 async function follower(isolation, topics, report) {
