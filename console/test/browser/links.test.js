@@ -73,5 +73,8 @@ describe('a link', () => {
 
     link.copiedUntilMs = '0';
     await see(valueOf(page, 'Copied until'), 'not known');
+
+    link.topics = [topic('a', 'PROMOTED', '1000000009', '9')];
+    await see(valueOf(page, 'Offsets behind'), '–');
   });
 });

@@ -201,9 +201,10 @@ class LinkVerbsTest {
     void describePromoted() {
         link.getTopicsBuilder(0).setState(LinkedTopic.State.STATE_PROMOTED);
 
-        assertSays(
-                "progress      all topics are promoted, and no longer copied\n",
-                run("describe old").out());
+        String shown = run("describe old").out();
+
+        assertSays("progress      all topics are promoted, and no longer copied\n", shown);
+        assertSays("orders\tpromoted\t1\t-\n", shown);
     }
 
     @Test

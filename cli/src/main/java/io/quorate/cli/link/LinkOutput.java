@@ -127,7 +127,9 @@ final class LinkOutput {
                         topic.name(),
                         topic.state(),
                         topic.partitions().size(),
-                        behind(topic).map(String::valueOf).orElse("?")));
+                        topic.state() == LinkInfo.State.PROMOTED
+                                ? "-"
+                                : behind(topic).map(String::valueOf).orElse("?")));
         return table;
     }
 

@@ -93,10 +93,12 @@ function linkScreen(name) {
 function progress(described) {
   const copying = described.topics.filter(topic => topic.state === 'STATE_COPYING').length;
   const lacksEnds = described.topics.some(topic => isCopied(topic) && behind(topic) === undefined);
+  // After a forced promotion, 0 would pass for a complete copy.
+  const isPromoted = described.topics.length > 0 && described.topics.every(topic => topic.state === 'STATE_PROMOTED');
   return figures([
     {label: 'Copied until', value: copiedUntil(described), note: isKnown(described) ? `${moment(described.copiedUntilMs)}${exception(described)}` : '', tone: isLate(described) ? 'warn' : undefined},
     {label: 'Topics in their first copy', value: html`${count(copying)}<small>of ${count(described.topics.length)}</small>`},
-    {label: 'Offsets behind', value: count(described.offsetsBehind), note: lacksEnds ? 'as far as the ends are known' : ''},
+    {label: 'Offsets behind', value: isPromoted ? none : count(described.offsetsBehind), note: lacksEnds ? 'as far as the ends are known' : ''},
     {label: 'Time left', value: timeLeft(described), note: 'at the recent rate'},
   ]);
 }
