@@ -44,6 +44,11 @@ describe('a link', () => {
     }
     await see(page.locator('.notice'), source.kafkaAddress);
     await see(page, /^\d troubles?$/);
+
+    await cluster.call('POST /v1/links/old/promote', {force: true});
+    await see(valueOf(page, 'Offsets behind'), '–');
+    await page.goto(`${cluster.address}#/links`);
+    await table(page, 'Links').getByRole('row', {name: /^old .* – –/}).waitFor();
   });
 
   inBrowser('shows a first copy, puts halted topics first, and takes the texts of its source as text', async page => {
@@ -73,8 +78,5 @@ describe('a link', () => {
 
     link.copiedUntilMs = '0';
     await see(valueOf(page, 'Copied until'), 'not known');
-
-    link.topics = [topic('a', 'PROMOTED', '1000000009', '9')];
-    await see(valueOf(page, 'Offsets behind'), '–');
   });
 });

@@ -197,14 +197,18 @@ class LinkVerbsTest {
     }
 
     @Test
-    @DisplayName("describe counts no offsets once all topics are promoted, because a forced promotion may lack some")
+    @DisplayName(
+            "describe and list count no offsets once all topics are promoted, because a forced promotion may lack some")
     void describePromoted() {
         link.getTopicsBuilder(0).setState(LinkedTopic.State.STATE_PROMOTED);
+        link.setCopyingEnded(true);
 
         String shown = run("describe old").out();
 
-        assertSays("progress      all topics are promoted, and no longer copied\n", shown);
+        assertSays("progress      the promotion has ended the copying\n", shown);
         assertSays("orders\tpromoted\t1\t-\n", shown);
+        assertSays("old\tkafka-1\t-\t", run("list").out());
+        assertSays("\"offsetsBehind\":null", run("list -o json").out());
     }
 
     @Test

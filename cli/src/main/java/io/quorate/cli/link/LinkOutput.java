@@ -56,7 +56,7 @@ final class LinkOutput {
         links.forEach(link -> table.row(
                 link.name(),
                 link.sourceClusterId(),
-                link.offsetsBehind(),
+                link.offsetsBehind().isPresent() ? link.offsetsBehind().getAsLong() : "-",
                 link.troubles().size(),
                 copiedUntil(link, now)));
         return table;
@@ -107,13 +107,11 @@ final class LinkOutput {
     }
 
     private static String progress(LinkInfo link) {
-        if (!link.topics().isEmpty()
-                && link.topics().stream().allMatch(topic -> topic.state() == LinkInfo.State.PROMOTED)) {
-            // After a forced promotion, "0 offsets behind" would pass for a complete copy.
-            return "all topics are promoted, and no longer copied";
+        if (link.offsetsBehind().isEmpty()) {
+            return "the promotion has ended the copying";
         }
         boolean known = link.topics().stream().allMatch(topic -> behind(topic).isPresent());
-        return Confirmation.count(link.offsetsBehind(), "offset") + " behind"
+        return Confirmation.count(link.offsetsBehind().getAsLong(), "offset") + " behind"
                 + (known ? "" : ", as far as the ends are known")
                 + link.remaining()
                         .map(left -> "; about " + Durations.age(left.toMillis()) + " left")
@@ -127,7 +125,7 @@ final class LinkOutput {
                         topic.name(),
                         topic.state(),
                         topic.partitions().size(),
-                        topic.state() == LinkInfo.State.PROMOTED
+                        topic.state() == LinkInfo.State.PROMOTING || topic.state() == LinkInfo.State.PROMOTED
                                 ? "-"
                                 : behind(topic).map(String::valueOf).orElse("?")));
         return table;
@@ -170,7 +168,7 @@ final class LinkOutput {
                 "uncoveredTopics",
                 link.uncoveredTopics(),
                 "offsetsBehind",
-                link.offsetsBehind(),
+                link.offsetsBehind().isPresent() ? link.offsetsBehind().getAsLong() : null,
                 "remainingMs",
                 link.remaining().map(Duration::toMillis).orElse(null),
                 "groups",

@@ -133,7 +133,7 @@ class TwoClustersTest {
                 Optional.empty(),
                 0,
                 List.of(),
-                0,
+                OptionalLong.of(0),
                 Optional.empty(),
                 0,
                 List.of(linked));

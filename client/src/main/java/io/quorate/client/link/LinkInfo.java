@@ -91,7 +91,7 @@ public final class LinkInfo {
     private final Optional<Instant> copiedUntil;
     private final int uncoveredTopics;
     private final List<String> troubles;
-    private final long offsetsBehind;
+    private final OptionalLong offsetsBehind;
     private final Optional<Duration> remaining;
     private final int groups;
     private final List<Topic> topics;
@@ -103,7 +103,7 @@ public final class LinkInfo {
             Optional<Instant> copiedUntil,
             int uncoveredTopics,
             List<String> troubles,
-            long offsetsBehind,
+            OptionalLong offsetsBehind,
             Optional<Duration> remaining,
             int groups,
             List<Topic> topics) {
@@ -146,8 +146,11 @@ public final class LinkInfo {
         return troubles;
     }
 
-    /** The offsets of the source that are not copied yet, as far as they are known. */
-    public long offsetsBehind() {
+    /**
+     * The offsets of the source that are not copied yet, as far as they are known. It is empty once all topics are PROMOTING or
+     * PROMOTED, because nobody knows what a forced promotion has lost.
+     */
+    public OptionalLong offsetsBehind() {
         return offsetsBehind;
     }
 

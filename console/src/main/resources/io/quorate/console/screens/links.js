@@ -52,6 +52,9 @@ const copiedUntil = described => (isKnown(described) ? ago(age(described)) : 'no
 /** @param {Link} described */
 const exception = ({uncoveredTopics}) => (uncoveredTopics > 0 ? `; not for ${plural(uncoveredTopics, 'topic')} copying or halted` : '');
 
+/** After a forced promotion, 0 would pass for a complete copy. @param {Link} described */
+const offsetsBehind = described => (described.copyingEnded ? none : count(described.offsetsBehind));
+
 /** @param {Link} described */
 const timeLeft = ({remainingMs}) => (remainingMs === '0' ? none : `about ${duration(remainingMs)}`);
 
@@ -68,7 +71,7 @@ const linkTable = rows => table({
     {title: 'Link', cell: ({name}) => html`<a class="name" href=${link(['links', name])}>${name}</a>`},
     {title: 'State', look: 'beside', cell: state},
     {title: 'Copied until', cell: each => copiedUntil(each) + (isKnown(each) ? exception(each) : '')},
-    {title: 'Offsets behind', kind: 'number', cell: each => count(each.offsetsBehind)},
+    {title: 'Offsets behind', kind: 'number', cell: offsetsBehind},
     {title: 'Time left', kind: 'number', cell: timeLeft},
     {title: 'Source', look: 'minor', cell: each => html`<div class="bounded">${each.sourceClusterId}</div>`},
   ],
@@ -93,12 +96,10 @@ function linkScreen(name) {
 function progress(described) {
   const copying = described.topics.filter(topic => topic.state === 'STATE_COPYING').length;
   const lacksEnds = described.topics.some(topic => isCopied(topic) && behind(topic) === undefined);
-  // After a forced promotion, 0 would pass for a complete copy.
-  const isPromoted = described.topics.length > 0 && described.topics.every(topic => topic.state === 'STATE_PROMOTED');
   return figures([
     {label: 'Copied until', value: copiedUntil(described), note: isKnown(described) ? `${moment(described.copiedUntilMs)}${exception(described)}` : '', tone: isLate(described) ? 'warn' : undefined},
     {label: 'Topics in their first copy', value: html`${count(copying)}<small>of ${count(described.topics.length)}</small>`},
-    {label: 'Offsets behind', value: isPromoted ? none : count(described.offsetsBehind), note: lacksEnds ? 'as far as the ends are known' : ''},
+    {label: 'Offsets behind', value: offsetsBehind(described), note: lacksEnds ? 'as far as the ends are known' : ''},
     {label: 'Time left', value: timeLeft(described), note: 'at the recent rate'},
   ]);
 }

@@ -228,6 +228,7 @@ final class LinkStatus {
         List<StoredLinkedTopic> copied =
                 topics.stream().filter(LinkTable::isCopied).toList();
         long behind = behind(copied);
+        boolean isOver = copied.isEmpty() && !topics.isEmpty();
         LinkDescription.Builder description = LinkDescription.newBuilder()
                 .setName(link.getName())
                 .setSourceClusterId(link.getSourceClusterId())
@@ -239,7 +240,8 @@ final class LinkStatus {
                 .setFenced(link.getFenced())
                 .addAllMissingTopics(missing)
                 .setCopiedRevision(link.getCopiedRevision())
-                .setCopiedUntilMs(copiedUntil(topics, copied))
+                .setCopiedUntilMs(copiedUntil(topics, isOver))
+                .setCopyingEnded(isOver)
                 .setOffsetsBehind(behind)
                 .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)
                 .setGroups(groups);
@@ -263,8 +265,7 @@ final class LinkStatus {
     }
 
     /** The registry's times count before this leader's first round, and when the rounds copy nothing any more. */
-    private long copiedUntil(List<StoredLinkedTopic> topics, List<StoredLinkedTopic> copied) {
-        boolean isOver = copied.isEmpty() && !topics.isEmpty();
+    private long copiedUntil(List<StoredLinkedTopic> topics, boolean isOver) {
         if (untilMillis > 0 && !isOver) {
             return untilMillis;
         }
