@@ -43,12 +43,18 @@ public final class Coordinators {
 
     /** Returns the coordinator of a transactional id. */
     public static TestNode of(TestCluster cluster, String name) {
-        return cluster.leader(TransactionApi.TOPIC, partitionOf(cluster, name));
+        return cluster.leader(TransactionApi.TOPIC, partitionOf(cluster, TransactionApi.TOPIC, name));
     }
 
     /** Lets the coordinator of a transactional id hand over to another node. */
     public static void move(TestCluster cluster, String name, TestNode next) {
-        prefer(cluster, TransactionApi.TOPIC, partitionOf(cluster, name), next);
+        prefer(cluster, TransactionApi.TOPIC, partitionOf(cluster, TransactionApi.TOPIC, name), next);
+    }
+
+    /** Lets the coordinator of a consumer group hand over to another node. */
+    public static void moveGroup(TestCluster cluster, String group, TestNode next) {
+        String topic = InternalTopic.GROUPS.topic();
+        prefer(cluster, topic, partitionOf(cluster, topic, group), next);
     }
 
     /** Makes a node the preferred leader, and waits until all nodes know that it leads. */
@@ -65,8 +71,8 @@ public final class Coordinators {
                                 && group.leaderId() == leader.id())));
     }
 
-    private static int partitionOf(TestCluster cluster, String name) {
-        return CoordinatorRuntime.partitionOf(name, countPartitions(cluster, TransactionApi.TOPIC));
+    private static int partitionOf(TestCluster cluster, String topic, String name) {
+        return CoordinatorRuntime.partitionOf(name, countPartitions(cluster, topic));
     }
 
     private static int countPartitions(TestCluster cluster, String topic) {

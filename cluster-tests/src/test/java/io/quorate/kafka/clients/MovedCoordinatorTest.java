@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The new coordinator takes an EndTxn on an older connection for a late copy, and closes that connection. */
 @Tag("kafka-clients")
-@DisplayName("A producer of Kafka whose coordinator moves during a transaction")
+@DisplayName("A client of Kafka whose coordinator moves")
 class MovedCoordinatorTest {
     @AutoClose
     private final TestCluster cluster = TestCluster.start(SlowTicks.THREE_NODES_FOR_FAULTS);
@@ -36,7 +36,7 @@ class MovedCoordinatorTest {
 
     @ParameterizedTest(name = "{0}")
     @EnumSource(names = {"JAVA_3_9", "JAVA_4_4", "CONFLUENT", "PLATFORMATIC"})
-    @DisplayName("commits")
+    @DisplayName("during a transaction commits")
     @MostlyWaits
     void commits(Client client) throws IOException {
         try (Driver producer = transactor(client)) {
@@ -49,7 +49,8 @@ class MovedCoordinatorTest {
     }
 
     @Test
-    @DisplayName("fails if it never repeats an EndTxn, as KafkaJS, and its successor aborts the transaction")
+    @DisplayName(
+            "during a transaction fails if it never repeats an EndTxn, as KafkaJS, and its successor aborts the transaction")
     @MostlyWaits
     void fails() throws IOException {
         try (Driver producer = transactor(Client.KAFKAJS)) {
@@ -65,6 +66,21 @@ class MovedCoordinatorTest {
             successor.finish();
         }
         assertEquals(List.of(3), committed());
+    }
+
+    @Test
+    @DisplayName("just before its end leaves its group, if it does so before it closes, as Platformatic's must")
+    @MostlyWaits
+    void leaves() throws IOException {
+        try (Driver consumer = topic.start(Client.PLATFORMATIC, "consume")) {
+            topic.append(100, "none");
+            consumer.await("it has committed all", topic::isCommitted);
+            Coordinators.moveGroup(
+                    cluster, topic.name, cluster.node(topic.group().summary().coordinatorId() % 3 + 1));
+
+            consumer.finish();
+        }
+        assertEquals(List.of(), topic.group().members());
     }
 
     /** The producer starts at the next coordinator, so that it has an older connection there. */
