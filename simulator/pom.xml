@@ -80,7 +80,6 @@
     </plugins>
   </build>
 
-  <!-- The mutants of cli, kafka and s3 need these modules. Only two profiles bring them, so that the first tier does not wait for them. -->
   <profiles>
     <profile>
       <!-- A test that is asked for by name may be a soak. -->
@@ -95,21 +94,6 @@
       </properties>
     </profile>
     <profile>
-      <id>named-mutants</id>
-      <activation>
-        <property>
-          <name>mutants</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <groupId>io.quorate</groupId>
-          <artifactId>quorate-cli</artifactId>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-    <profile>
       <!-- These suites compute for minutes. -->
       <id>long-suites</id>
       <activation>
@@ -120,13 +104,6 @@
       <properties>
         <quorate.test-compiler>${quorate.optimising-compiler}</quorate.test-compiler>
       </properties>
-      <dependencies>
-        <dependency>
-          <groupId>io.quorate</groupId>
-          <artifactId>quorate-cli</artifactId>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
     </profile>
   </profiles>
 </project>

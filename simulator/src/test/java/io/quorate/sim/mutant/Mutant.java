@@ -22,7 +22,6 @@ import java.util.stream.Stream;
  * <pre>
  *   title   a vote leaves before it is on disk
  *   breaks  VOTE_DURABLE_BEFORE_SENT             one of these invariants must fail; omitted for a harmless control
- *   fails   CLASS#METHOD                         instead of invariants: this test must fail
  *   by      core                                 the {@link Harness}; default: the whole cluster
  *   plot    STRANDED_LEADER                      the plot of all runs; without it and traits, each seed decides
  *   traits  SMALL FAST                           the hunt skips the seeds that lack a {@link Trait}
@@ -36,11 +35,9 @@ import java.util.stream.Stream;
  *   end                                          more edits may follow
  * </pre>
  *
- * @param id     the file's name; it starts with M for the catalogue, E for extra mutants, L for those of links, C for controls,
- *               and T for those that name a test
+ * @param id     the file's name; it starts with M for the catalogue, E for extra mutants, L for those of links, and C for controls
  * @param title  describes the bug
  * @param breaks the names of the invariants that may find it
- * @param fails  the ordinary test that must find it; empty if the simulator must
  * @param by     the harness that must find it
  * @param plot   the plot of all runs; may be empty
  * @param traits the names of the traits that its seeds must have
@@ -51,7 +48,6 @@ record Mutant(
         String id,
         String title,
         List<String> breaks,
-        String fails,
         Harness by,
         String plot,
         List<String> traits,
@@ -59,12 +55,9 @@ record Mutant(
         List<Edit> edits) {
     static final Path DIRECTORY = Path.of("src", "test", "resources", "mutants");
 
-    /** The simulator does not run these modules, so their mutants name tests. */
-    static final List<String> OUTER_MODULES = List.of("s3", "kafka", "cli");
-
-    /** Sorts the catalogue first, then the extra mutants, those of links, the controls, and those that name a test. */
+    /** Sorts the catalogue first, then the extra mutants, those of links, and the controls. */
     private static final Comparator<Mutant> BY_KIND = Comparator.comparing(
-                    (Mutant mutant) -> "MELCT".indexOf(mutant.id().charAt(0)))
+                    (Mutant mutant) -> "MELC".indexOf(mutant.id().charAt(0)))
             .thenComparing(Mutant::id);
 
     /** @param source relative to the root of the repository */
@@ -91,15 +84,7 @@ record Mutant(
 
     /** Whether this is a harmless change. If a run fails with it, the simulator has a bug. */
     boolean isControl() {
-        return breaks.isEmpty() && !namesTest();
-    }
-
-    boolean namesTest() {
-        return !fails.isEmpty();
-    }
-
-    boolean isOuter() {
-        return edits.stream().anyMatch(edit -> OUTER_MODULES.stream().anyMatch(edit.source()::startsWith));
+        return breaks.isEmpty();
     }
 
     boolean isApplicable() {
@@ -131,7 +116,6 @@ record Mutant(
             throw new UncheckedIOException(e);
         }
         String title = "";
-        String fails = "";
         String plot = "";
         String needs = "";
         List<String> breaks = List.of();
@@ -145,7 +129,6 @@ record Mutant(
                 case "title" -> title = words[1];
                 case "needs" -> needs = words[1];
                 case "breaks" -> breaks = List.of(words[1].split("\\s+"));
-                case "fails" -> fails = words[1];
                 case "by" -> by = Harness.valueOf(words[1].toUpperCase(Locale.ROOT));
                 case "plot" -> plot = words[1];
                 case "traits" -> traits = List.of(words[1].split("\\s+"));
@@ -163,7 +146,7 @@ record Mutant(
                 default -> throw new IllegalStateException(id + ": unknown line " + lines.get(at));
             }
         }
-        return new Mutant(id, title, breaks, fails, by, plot, traits, needs, edits);
+        return new Mutant(id, title, breaks, by, plot, traits, needs, edits);
     }
 
     private static int next(String id, List<String> lines, int after, String word) {

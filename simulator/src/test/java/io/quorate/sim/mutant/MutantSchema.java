@@ -22,6 +22,8 @@ import java.util.TreeSet;
  * <p>A mutant that changes anything else, such as a constant, gets a program of its own.
  */
 final class MutantSchema {
+    private static final MutantSchema ALL = new MutantSchema(Mutant.all());
+
     private final Map<Path, SourceOutline> originals = new TreeMap<>();
 
     /** By source, and by the place in its original text. */
@@ -29,18 +31,6 @@ final class MutantSchema {
 
     private final Set<String> ids = new TreeSet<>();
     private final ClassLoader shared;
-
-    /** Compiles on first use. */
-    private static final class Simulated {
-        static final MutantSchema SCHEMA = new MutantSchema(
-                Mutant.all().stream().filter(mutant -> !mutant.isOuter()).toList());
-    }
-
-    /** A second program, so that the other hunts need none of the outer modules. */
-    private static final class Outer {
-        static final MutantSchema SCHEMA =
-                new MutantSchema(Mutant.all().stream().filter(Mutant::isOuter).toList());
-    }
 
     private MutantSchema(List<Mutant> mutants) {
         mutants.forEach(this::add);
@@ -56,16 +46,12 @@ final class MutantSchema {
     /** Its classes have the mutant's bug while {@link ActiveMutant} names the mutant. */
     static ClassLoader loaderOf(Mutant mutant) {
         return has(mutant)
-                ? of(mutant).shared
+                ? ALL.shared
                 : new MutantClassLoader(MutantCompiler.compile(mutant.toString(), MutantCompiler.sourcesOf(mutant)));
     }
 
     static boolean has(Mutant mutant) {
-        return of(mutant).ids.contains(mutant.id());
-    }
-
-    private static MutantSchema of(Mutant mutant) {
-        return mutant.isOuter() ? Outer.SCHEMA : Simulated.SCHEMA;
+        return ALL.ids.contains(mutant.id());
     }
 
     private SourceOutline originalOf(Path source) {

@@ -54,7 +54,7 @@ class MutantTableTest {
 
     @Test
     @EnabledIfSystemProperty(named = "mutants", matches = ".+", disabledReason = "takes long; -Dmutants=all runs it")
-    @DisplayName("is correct: each mutant breaks one of its invariants or its test, and no control breaks any")
+    @DisplayName("is correct: each mutant breaks one of its invariants, and no control breaks any")
     void hunts() throws InterruptedException, ExecutionException {
         String wanted = System.getProperty("mutants");
         List<Mutant> mutants = wanted.equals("all")
@@ -96,12 +96,6 @@ class MutantTableTest {
     }
 
     private String hunt(Mutant mutant) {
-        if (mutant.namesTest()) {
-            return new NamedTestRun(mutant)
-                    .run()
-                    .map(Object::toString)
-                    .orElseGet(() -> flaw(mutant, "SURVIVED " + mutant.fails()));
-        }
         MutantHunt hunt = new MutantHunt(mutant);
         if (mutant.isControl()) {
             int seeds = Math.max(CONTROL_SEEDS, worst.getOrDefault(mutant.by(), 0));

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.sim.mutant;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -58,11 +57,7 @@ class MutantTest {
     }
 
     static Stream<Mutant> bugs() {
-        return chosen().filter(mutant -> !mutant.isControl() && !mutant.namesTest());
-    }
-
-    static Stream<Mutant> rareBugs() {
-        return chosen().filter(Mutant::namesTest);
+        return chosen().filter(mutant -> !mutant.isControl());
     }
 
     static Stream<Mutant> controls() {
@@ -77,23 +72,6 @@ class MutantTest {
         MutantHunt.Outcome outcome = new MutantHunt(mutant).run(1, MutantHunt.SEEDS);
 
         assertTrue(outcome.isFound(), () -> mutant + " should break " + mutant.breaks() + ", but is " + outcome);
-    }
-
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("rareBugs")
-    @Tag("mutants")
-    @DisplayName("leaves a bug that seeds rarely reach to an ordinary test, which fails only with that bug")
-    void failsItsTest(Mutant mutant) {
-        assertTrue(new NamedTestRun(mutant).run().isPresent(), () -> mutant.fails() + " passes with " + mutant);
-    }
-
-    @Test
-    @Tag("mutants")
-    @DisplayName("has the test that each mutant names")
-    void namedTestsExist() {
-        Mutant.all().stream()
-                .filter(Mutant::namesTest)
-                .forEach(mutant -> assertDoesNotThrow(() -> new NamedTestRun(mutant)));
     }
 
     @Test
