@@ -147,7 +147,6 @@
     <junit.version>6.1.3</junit.version>
     <archunit.version>1.5.1</archunit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <japicmp.version>1.1.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
 
     <!-- A test with a tag needs sockets, another program or much time, and runs in the suite of that name (.ci/suite). The tests
@@ -367,18 +366,6 @@
         <groupId>org.testcontainers</groupId>
         <artifactId>testcontainers</artifactId>
         <version>${testcontainers.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.github.siom79.japicmp</groupId>
-        <artifactId>japicmp</artifactId>
-        <version>${japicmp.version}</version>
-        <exclusions>
-          <!-- For reports as XML only. -->
-          <exclusion>
-            <groupId>org.glassfish.jaxb</groupId>
-            <artifactId>jaxb-runtime</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.h2database</groupId>
