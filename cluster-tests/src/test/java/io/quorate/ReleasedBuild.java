@@ -18,7 +18,8 @@ public enum ReleasedBuild {
     FIRST("744bd9c", 0),
     SECOND("1c4b6be", 1),
     THIRD("d1ac6d1", 2),
-    FOURTH("c9c0f8d", 3);
+    FOURTH("c9c0f8d", 3),
+    FIFTH("6a90aab", 4);
 
     private final String commit;
     private final int featureLevel;

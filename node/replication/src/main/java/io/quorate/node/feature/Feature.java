@@ -202,7 +202,10 @@ public enum Feature {
      * The registry has links. A partition that a link copies has further commands, and holes in its log. A group's
      * coordinator knows whether its offsets are copies.
      */
-    LINKS(4);
+    LINKS(4),
+
+    /** The registry remembers when users were deleted, so that their earlier certificates stay invalid. */
+    DELETED_USERS(5);
 
     /** The highest level that this release knows. A release that reports no level knows level 0. */
     public static final int HIGHEST_LEVEL =
