@@ -52,6 +52,7 @@ import io.quorate.cli.support.SupportVerb;
 import io.quorate.cli.topic.TopicVerb;
 import io.quorate.cli.transaction.TransactionVerb;
 import io.quorate.client.QuorateException;
+import io.quorate.node.text.Suggestion;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -65,10 +66,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -84,6 +87,10 @@ final class CommandTree {
     private static final Map<String, String> CALLED_HERE = Map.of(
             "produce", "quorate append TOPIC writes records; --key and --key-field give them keys",
             "consume", "quorate read TOPIC prints records, quorate tail TOPIC new ones; --group reads as a member");
+
+    /** Each noun takes both words of these pairs. */
+    private static final Map<String, String> SYNONYMS =
+            Map.of("add", "create", "create", "add", "remove", "delete", "delete", "remove");
 
     private final Terminal terminal;
     private final CommandLine root;
@@ -127,13 +134,18 @@ final class CommandTree {
     /** Adds only the subverb of this name, for the same reason. Any other word needs them all: for the help, an alias or a hint. */
     private static CommandLine withSubverbs(Verb verb, String name) {
         List<Verb> all = verb.subverbs();
-        List<Verb> named = all.stream()
-                .filter(below ->
-                        below.getClass().getAnnotation(Command.class).name().equals(name))
-                .toList();
+        List<Verb> named =
+                all.stream().filter(below -> nameOf(below).equals(name)).toList();
         CommandLine line = new CommandLine(verb);
-        (named.isEmpty() ? all : named).forEach(line::addSubcommand);
+        for (Verb below : named.isEmpty() ? all : named) {
+            String own = nameOf(below);
+            line.addSubcommand(own, below, Stream.ofNullable(SYNONYMS.get(own)).toArray(String[]::new));
+        }
         return line;
+    }
+
+    private static String nameOf(Verb verb) {
+        return verb.getClass().getAnnotation(Command.class).name();
     }
 
     private static Map<String, Function<CliContext, Verb>> verbs() {
@@ -263,8 +275,33 @@ final class CommandTree {
                 return "write " + synopsis + "; ";
             }
         }
-        List<String> suggestions = unmatched.getSuggestions();
-        return suggestions.isEmpty() ? "" : "did you mean " + String.join(" or ", suggestions) + "? ";
+        CommandSpec command = unmatched.getCommandLine().getCommandSpec();
+        String word = unmatched.getUnmatched().isEmpty()
+                ? ""
+                : unmatched.getUnmatched().getFirst();
+        List<String> verbs = command.subcommands().values().stream()
+                .map(CommandLine::getCommandSpec)
+                .filter(verb -> !verb.usageMessage().hidden())
+                .map(CommandSpec::name)
+                .distinct()
+                .toList();
+        if (unmatched.isUnknownOption()) {
+            List<String> options = command.optionsMap().keySet().stream()
+                    .filter(name -> name.startsWith("--"))
+                    .toList();
+            return word.startsWith("--") ? guess(word.replaceFirst("(?s)=.*", ""), options) : "";
+        }
+        if (command.parent() == null) {
+            return guess(word, verbs);
+        }
+        // The most similar verb of a noun may be one that deletes, so the user chooses.
+        return verbs.isEmpty() ? "" : "its verbs are " + String.join(", ", verbs) + "; ";
+    }
+
+    private static String guess(String word, List<String> names) {
+        return Suggestion.similar(word, names)
+                .map(name -> "did you mean " + name + "? ")
+                .orElse("");
     }
 
     private static boolean isOptionWithSecret(String argument) {

@@ -2,6 +2,7 @@
 package io.quorate.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.cli.CliUnderTest.Ran;
@@ -162,6 +163,29 @@ class CommandTreeTest {
     @DisplayName("suggests a verb with a similar name")
     void suggestion() {
         assertTrue(cli.run("topc").err().contains("topic"), cli.run("topc").err());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topic offsets", "topic delet", "link pause", "user revoke", "link promote old --format"})
+    @DisplayName("guesses no verb of a noun, and no option that merely begins alike, because it may destroy something:")
+    void noGuess(String line) {
+        Ran ran = cli.run(line.split(" "));
+
+        assertEquals(2, ran.exitCode());
+        assertFalse(ran.err().contains("did you mean"), ran.err());
+    }
+
+    @Test
+    @DisplayName("takes add and create for each other, and remove and delete, after every noun")
+    void synonyms() {
+        CommandTree.build(new CliContext(Terminal.ofProcess(), Map.of(), directory))
+                .getSubcommands()
+                .forEach((noun, line) -> {
+                    Map<String, CommandLine> verbs = line.getSubcommands();
+                    assertEquals(verbs.get("add"), verbs.get("create"), noun);
+                    assertEquals(verbs.get("remove"), verbs.get("delete"), noun);
+                });
+        assertTrue(cli.run("user", "create", "--help").out().contains("--no-password"));
     }
 
     @ParameterizedTest

@@ -3,6 +3,7 @@ package io.quorate.node.text;
 
 import java.util.Collection;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,6 +38,13 @@ public final class Suggestion {
 
     /** Returns {@code ; did you mean "x"?} if a candidate is similar enough, in any case of letters; otherwise an empty string. */
     public static String of(String name, Collection<String> candidates) {
+        return similar(name, candidates)
+                .map(best -> "; did you mean \"" + best + "\"?")
+                .orElse("");
+    }
+
+    /** Returns the most similar candidate, if the name can be a mistyped form of it. */
+    public static Optional<String> similar(String name, Collection<String> candidates) {
         String best = "";
         int bestDistance = Integer.MAX_VALUE;
         for (String candidate : candidates) {
@@ -46,7 +54,7 @@ public final class Suggestion {
                 bestDistance = distance;
             }
         }
-        return bestDistance <= Math.max(2, name.length() / 3) ? "; did you mean \"" + best + "\"?" : "";
+        return bestDistance <= Math.max(2, name.length() / 3) ? Optional.of(best) : Optional.empty();
     }
 
     /** Insertions, deletions and replacements that turn one text into the other (Levenshtein). */
