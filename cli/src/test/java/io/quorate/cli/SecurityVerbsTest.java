@@ -418,6 +418,8 @@ class SecurityVerbsTest {
         "topic list --ca-file admin, is not PEM",
         "acl add admin --deny read --topic secret*, --topic-prefix",
         "acl add admin --allow read --topic-prefix=, means all",
+        "acl add admin --allow read --topic secret --allow write --topic scratch, one command for each pair",
+        "acl remove admin --group g --deny read --topic t --allow write, one command for each pair",
         "topic list --token-file=, --token-file is empty",
         "topic list --user=, --user is empty",
         "topic list --context plain --ca-file=, --ca-file is empty",
