@@ -136,23 +136,22 @@ final class ProtoText {
             throw SchemaException.invalid(message.getName() + " has a group of proto2, which is not supported");
         }
         DescriptorProto.Builder proto = DescriptorProto.newBuilder().setName(message.getName());
-        Map<Location, DescriptorProto> nested = new TreeMap<>(AS_WRITTEN);
         Map<Location, FieldDescriptorProto.Builder> fields = new TreeMap<>(AS_WRITTEN);
         for (TypeElement type : message.getNestedTypes()) {
             if (type instanceof MessageElement inner) {
-                nested.put(inner.getLocation(), message(inner));
+                proto.addNestedType(message(inner));
             } else {
                 proto.addEnumType(enumOf((EnumElement) type));
             }
         }
         for (OneOfElement oneOf : message.getOneOfs()) {
             for (FieldElement field : oneOf.getFields()) {
-                fields.put(field.getLocation(), field(field, nested).setOneofIndex(proto.getOneofDeclCount()));
+                fields.put(field.getLocation(), field(field, proto).setOneofIndex(proto.getOneofDeclCount()));
             }
             proto.addOneofDeclBuilder().setName(oneOf.getName());
         }
         for (FieldElement field : message.getFields()) {
-            FieldDescriptorProto.Builder own = field(field, nested);
+            FieldDescriptorProto.Builder own = field(field, proto);
             // As protoc does, so that the field tells 0 from none.
             if (proto3 && field.getLabel() == Field.Label.OPTIONAL) {
                 own.setProto3Optional(true).setOneofIndex(proto.getOneofDeclCount());
@@ -161,11 +160,14 @@ final class ProtoText {
             fields.put(field.getLocation(), own);
         }
         fields.values().forEach(proto::addField);
-        return proto.addAllNestedType(nested.values()).build();
+        return proto.build();
     }
 
-    /** @param nested gets the entry of a map, which protoc counts among the nested messages */
-    private static FieldDescriptorProto.Builder field(FieldElement field, Map<Location, DescriptorProto> nested) {
+    /**
+     * @param owner gets the entry of a map, after its other nested messages. A record names its message by an index, and
+     *     Confluent's serializers count only the messages of the text
+     */
+    private static FieldDescriptorProto.Builder field(FieldElement field, DescriptorProto.Builder owner) {
         Matcher map = MAP.matcher(field.getType());
         String type = map.matches() ? "Map_" + field.getName() + "_Entry" : field.getType();
         FieldDescriptorProto.Builder proto = field(field.getName(), field.getTag(), type);
@@ -175,7 +177,7 @@ final class ProtoText {
                     .addField(field("key", 1, map.group(1)))
                     .addField(field("value", 2, map.group(2)));
             entry.getOptionsBuilder().setMapEntry(true);
-            nested.put(field.getLocation(), entry.build());
+            owner.addNestedType(entry);
         }
         if (map.matches() || field.getLabel() == Field.Label.REPEATED) {
             proto.setLabel(FieldDescriptorProto.Label.LABEL_REPEATED);

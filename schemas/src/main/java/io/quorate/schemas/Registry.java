@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Fetches schemas with their references from a registry with Confluent's API. One thread at a time. */
 final class Registry {
@@ -36,9 +37,57 @@ final class Registry {
         this.timeout = timeout;
     }
 
+    /** Each context of a registry has its own ids. The registry picks the context that has the id under the subject. */
     Source fetch(Payload.Named schema) {
-        String path = (schema.isGuid() ? "/schemas/guids/" : "/schemas/ids/") + schema.id();
-        return new Fetch().sourceOf(calls.get(path, "schema " + schema.id(), timeout));
+        JsonNode answer = schema.isGuid()
+                ? calls.get("/schemas/guids/" + schema.id(), "schema " + schema.id(), timeout)
+                : byId(schema.id(), schema.subject());
+        String subject = answer.path("subject").asText();
+        if (!schema.isGuid() && !subject.isEmpty() && !subject.equals(contextOf(subject) + schema.subject())) {
+            requireOneMeaning(schema, answer.path("schema").asText());
+        }
+        return new Fetch().sourceOf(answer, subject);
+    }
+
+    private JsonNode byId(String id, String subject) {
+        return calls.get(
+                "/schemas/ids/" + id + "?subject=" + URLEncoder.encode(subject, UTF_8), "schema " + id, timeout);
+    }
+
+    /** For an id that the topic's subject lacks, the registry answers from its default context, which may be the wrong one. */
+    private void requireOneMeaning(Payload.Named schema, String text) {
+        List<String> contexts = found(() -> calls.json("/contexts", "list of contexts", timeout)).stream()
+                .flatMap(JsonNode::valueStream)
+                .map(JsonNode::asText)
+                .filter(context -> !context.equals("."))
+                .toList();
+        Limits.require(contexts.size(), Limits.REFERENCES, "contexts to choose from");
+        for (String context : contexts) {
+            if (found(() -> byId(schema.id(), ":" + context + ":"))
+                    .filter(other -> !other.path("schema").asText().equals(text))
+                    .isPresent()) {
+                throw SchemaException.invalid(
+                        "its id means another schema in the context " + context + ", and no subject " + schema.subject()
+                                + " tells which is meant; register it under that subject");
+            }
+        }
+    }
+
+    private static Optional<JsonNode> found(Supplier<JsonNode> call) {
+        try {
+            return Optional.of(call.get());
+        } catch (SchemaException failure) {
+            if (failure.kind() == SchemaException.Kind.NOT_FOUND) {
+                return Optional.empty();
+            }
+            throw failure;
+        }
+    }
+
+    /** The beginning of a subject that names its context, such as {@code :.shop:}; empty for the default context. */
+    private static String contextOf(String subject) {
+        String context = subject.startsWith(":.") ? subject.substring(0, subject.indexOf(':', 1) + 1) : "";
+        return context.equals(":.:") ? "" : context;
     }
 
     Version fetch(String subject, String version) {
@@ -53,7 +102,7 @@ final class Registry {
                     subject + " has rules, such as the encryption of fields; only Confluent's serializers apply them");
         }
         int id = answer.path("id").intValue();
-        return new Version(id, new Fetch().sourceOf(answer));
+        return new Version(id, new Fetch().sourceOf(answer, subject));
     }
 
     private JsonNode version(String subject, String version, String query) {
@@ -79,19 +128,21 @@ final class Registry {
         private final Map<String, String> byName = new LinkedHashMap<>();
         private long chars;
 
-        Source sourceOf(JsonNode answer) {
+        Source sourceOf(JsonNode answer, String subject) {
             Source.Format format = Source.Format.of(answer.path("schemaType").asText("AVRO"));
-            return new Source(format, textOf(answer), new Texts(byName));
+            return new Source(format, textOf(answer, subject), new Texts(byName));
         }
 
-        private String textOf(JsonNode answer) {
+        private String textOf(JsonNode answer, String subject) {
             String text = answer.path("schema").asText();
             chars += text.length();
             Limits.require(chars, Limits.SCHEMA_CHARS, "characters");
             Limits.require(answer.path("references").size(), Limits.REFERENCES, "references");
             // The rest of the answer is not kept while the references are fetched.
-            List<Reference> references =
-                    answer.path("references").valueStream().map(Reference::of).toList();
+            List<Reference> references = answer.path("references")
+                    .valueStream()
+                    .map(json -> Reference.of(json, subject))
+                    .toList();
             ((ObjectNode) answer).removeAll();
             for (Reference reference : references) {
                 chars += reference.name().length() + reference.subject().length();
@@ -117,18 +168,21 @@ final class Registry {
                         "the schema registry has not sent all references within " + WHOLE.toSeconds() + " s");
             }
             // Old records still need a version that was deleted softly.
-            String text = textOf(version(reference.subject(), reference.version(), "?deleted=true"));
+            String text =
+                    textOf(version(reference.subject(), reference.version(), "?deleted=true"), reference.subject());
             fetched.put(key, Optional.of(text));
             return text;
         }
     }
 
     private record Reference(String name, String subject, String version) {
-        static Reference of(JsonNode json) {
+        /** A subject without a context is in that of the schema which refers to it. */
+        static Reference of(JsonNode json, String parent) {
+            String subject = json.path("subject").asText();
             int version = json.path("version").asInt();
             return new Reference(
                     json.path("name").asText(),
-                    json.path("subject").asText(),
+                    contextOf(subject).isEmpty() ? contextOf(parent) + subject : subject,
                     version < 0 ? "latest" : Integer.toString(version));
         }
     }

@@ -63,10 +63,20 @@ final class RegistryCalls {
     }
 
     /**
+     * Returns an answer that has a schema.
+     *
      * @param path percent-encoded
      * @param wanted names what the path stands for
      */
     JsonNode get(String path, String wanted, Duration timeout) {
+        JsonNode answer = json(path, wanted, timeout);
+        if (!answer.path("schema").isTextual()) {
+            throw failure(Kind.UNAVAILABLE, "answers with no schema" + OTHER_API);
+        }
+        return answer;
+    }
+
+    JsonNode json(String path, String wanted, Duration timeout) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(base + path))
                 .header("Accept", "application/vnd.schemaregistry.v1+json, application/json");
         config.loginFile().ifPresent(file -> request.header("Authorization", loginIn(file)));
@@ -91,14 +101,10 @@ final class RegistryCalls {
             throw failure(kind, "answers with status " + status + " for the " + wanted);
         }
         try {
-            JsonNode answer = JsonText.parseSchema(body.toString(UTF_8));
-            if (answer.path("schema").isTextual()) {
-                return answer;
-            }
+            return JsonText.parseSchema(body.toString(UTF_8));
         } catch (IOException malformed) {
             throw failure(Kind.UNAVAILABLE, "answers with no JSON" + OTHER_API);
         }
-        throw failure(Kind.UNAVAILABLE, "answers with no schema" + OTHER_API);
     }
 
     private int send(HttpRequest request, ByteArrayOutputStream body, Duration timeout) {

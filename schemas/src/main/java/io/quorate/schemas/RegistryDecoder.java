@@ -46,7 +46,7 @@ final class RegistryDecoder implements Decoder {
     private final Cache<String, Entry> entries = CacheBuilder.newBuilder()
             .concurrencyLevel(1)
             .maximumWeight(CACHE_BYTES)
-            .weigher((String id, Entry entry) -> entry.weightBytes())
+            .weigher((String key, Entry entry) -> entry.weightBytes())
             .build();
     private volatile @Nullable Entry outage;
 
@@ -61,7 +61,7 @@ final class RegistryDecoder implements Decoder {
         Optional<Payload.Named> named = payload.named();
         return named.isEmpty()
                 ? unnamed(payload)
-                : Optional.of(decode(named.get(), kept(named.get().id()).orElseGet(() -> fetch(named.get()))));
+                : Optional.of(decode(named.get(), kept(named.get()).orElseGet(() -> fetch(named.get()))));
     }
 
     @Override
@@ -69,7 +69,7 @@ final class RegistryDecoder implements Decoder {
         Optional<Payload.Named> named = payload.named();
         return named.isEmpty()
                 ? Optional.of(() -> unnamed(payload))
-                : kept(named.get().id()).map(entry -> () -> Optional.of(decode(named.get(), entry)));
+                : kept(named.get()).map(entry -> () -> Optional.of(decode(named.get(), entry)));
     }
 
     private static Optional<Decoded> unnamed(Payload payload) {
@@ -99,11 +99,15 @@ final class RegistryDecoder implements Decoder {
     }
 
     /** While the registry is away, a schema that was known stays in use. */
-    private Optional<Entry> kept(String id) {
-        Optional<Entry> own = Optional.ofNullable(entries.getIfPresent(id));
+    private Optional<Entry> kept(Payload.Named named) {
+        Optional<Entry> own = Optional.ofNullable(entries.getIfPresent(keyOf(named)));
         return own.filter(this::isFresh).or(() -> Optional.ofNullable(outage)
                 .filter(this::isFresh)
                 .map(failure -> own.filter(old -> old.schema() != null).orElse(failure)));
+    }
+
+    private static String keyOf(Payload.Named named) {
+        return named.isGuid() ? named.id() : named.id() + " " + named.subject();
     }
 
     private boolean isFresh(Entry entry) {
@@ -111,7 +115,7 @@ final class RegistryDecoder implements Decoder {
     }
 
     private synchronized Entry fetch(Payload.Named named) {
-        return kept(named.id()).orElseGet(() -> {
+        return kept(named).orElseGet(() -> {
             Entry entry;
             try {
                 Source source = registry.fetch(named);
@@ -122,14 +126,14 @@ final class RegistryDecoder implements Decoder {
                 if (failure.kind() == Kind.UNAVAILABLE) {
                     Entry away = new Entry(null, reason, after(PAUSE));
                     outage = away;
-                    return kept(named.id()).orElse(away);
+                    return kept(named).orElse(away);
                 }
-                Entry old = entries.getIfPresent(named.id());
+                Entry old = entries.getIfPresent(keyOf(named));
                 entry = failure.kind() == Kind.FAILED && old != null && old.schema() != null
                         ? new Entry(old.schema(), null, after(PAUSE))
                         : new Entry(null, reason, after(failure.kind() == Kind.INVALID ? UNUSABLE : UNKNOWN));
             }
-            entries.put(named.id(), entry);
+            entries.put(keyOf(named), entry);
             return entry;
         });
     }

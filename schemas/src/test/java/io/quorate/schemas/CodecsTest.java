@@ -327,17 +327,33 @@ class CodecsTest {
     void indexes() {
         Codec codec = Samples.parse(PROTOBUF, TWO_MESSAGES);
 
-        assertEquals("0402020807", encode(codec.ofMessage("B.C").orElseThrow(), "{\"c\":7}", Form.JSON, true));
-        assertEquals("{\"c\":7}", decode(codec, "0402020807", true));
+        assertEquals("0402000807", encode(codec.ofMessage("B.C").orElseThrow(), "{\"c\":7}", Form.JSON, true));
+        assertEquals("{\"c\":7}", decode(codec, "0402000807", true));
         assertEquals("{\"a\":7}", decode(codec, "000807", true));
         assertEquals("{\"a\":7}", decode(codec, "0807", true));
         assertRefused("no message D, but A, B, B.C", () -> codec.ofMessage("D"));
     }
 
     @Test
+    @DisplayName("counts no map among the nested messages of a text, as Confluent's serializers do")
+    void nestedBehindMap() {
+        Codec codec = Samples.parse(PROTOBUF, """
+                syntax = "proto3";
+                message Outer { map<string, string> tags = 1; message Paid { int32 cents = 1; } message Refunded { int32 refund = 1; } }
+                """);
+
+        assertEquals("{\"cents\":99}", decode(codec, "0400000863", true));
+        assertEquals("{\"refund\":99}", decode(codec, "0400020863", true));
+    }
+
+    @Test
     @DisplayName("takes Protobuf as a descriptor in base64, and refuses editions and groups by name")
     void descriptors() {
-        FileDescriptorProto file = ProtoText.parse("a.proto", TWO_MESSAGES);
+        FileDescriptorProto.Builder ofProtoc = ProtoText.parse("a.proto", TWO_MESSAGES).toBuilder();
+        // protoc keeps the order of the text, so the entry of the map comes first.
+        var b = ofProtoc.getMessageTypeBuilder(1);
+        b.addNestedType(b.getNestedType(0)).removeNestedType(0);
+        FileDescriptorProto file = ofProtoc.build();
 
         Codec codec = Samples.parse(PROTOBUF, Base64.getEncoder().encodeToString(file.toByteArray()));
 

@@ -47,7 +47,12 @@ class RegistryDecoderTest {
 
     /** The int 7 of Avro. */
     private static Payload seven(int id) {
-        return new Payload(false, ByteString.fromHex(String.format(Locale.ROOT, "00%08x0e", id)), Optional.empty());
+        return seven("orders", id);
+    }
+
+    private static Payload seven(String topic, int id) {
+        return new Payload(
+                topic, false, ByteString.fromHex(String.format(Locale.ROOT, "00%08x0e", id)), Optional.empty());
     }
 
     private String read(int id) {
@@ -93,6 +98,52 @@ class RegistryDecoderTest {
                 registry.requests());
     }
 
+    /** The id 1 is a Click in the default context, and an Order in the context .shop, where it refers to the subject money. */
+    private void addContexts() {
+        String click = """
+                {"subject": "clicks-value", "schema": "{\\"type\\":\\"record\\",\\"name\\":\\"Click\\",\\"fields\\":[{\\"name\\":\\"x\\",\\"type\\":\\"int\\"}]}"}""";
+        String order = """
+                {"subject": ":.shop:orders-value", "schema": "\\"Money\\"", "references": [{"name": "Money", "subject": "money", "version": 2}]}""";
+        registry.handle(
+                "/schemas/ids/1",
+                call -> StandInRegistry.reply(
+                        call,
+                        200,
+                        List.of("subject=orders-value", "subject=:.shop:")
+                                        .contains(call.getRequestURI().getQuery())
+                                ? order
+                                : click));
+        String money = "{\"type\":\"record\",\"name\":\"Money\",\"fields\":[{\"name\":\"%s\",\"type\":\"int\"}]}";
+        registry.add(2, "money", "AVRO", money.replace("%s", "euros"));
+        registry.add(2, "%3A.shop%3Amoney", "AVRO", money.replace("%s", "cents"));
+    }
+
+    @Test
+    @DisplayName("takes a schema and its references from the context that has the topic's subject")
+    void contexts() {
+        addContexts();
+
+        assertEquals(
+                "{\"x\":7}", decoder.decode(seven("clicks", 1)).orElseThrow().getJson());
+        assertEquals(
+                "{\"cents\":7}",
+                decoder.decode(seven("orders", 1)).orElseThrow().getJson());
+    }
+
+    @Test
+    @DisplayName("decodes a record whose topic has no subject only if its id has one meaning in all contexts")
+    void withoutSubject() {
+        addContexts();
+        registry.answer("/contexts", "[\".\"]");
+        assertEquals(
+                "{\"x\":7}", decoder.decode(seven("copies", 1)).orElseThrow().getJson());
+
+        registry.answer("/contexts", "[\".\", \".shop\"]");
+        Decoded doubtful = decoder.decode(seven("letters", 1)).orElseThrow();
+
+        assertTrue(doubtful.getError().contains("means another schema in the context .shop"), doubtful.toString());
+    }
+
     @Test
     @DisplayName("doubts the URL if a 404 lacks the code of a missing schema")
     void wrongPath() {
@@ -109,7 +160,7 @@ class RegistryDecoderTest {
 
         assertEquals(
                 "7",
-                decoder.decode(new Payload(true, ByteString.fromHex("0e"), header))
+                decoder.decode(new Payload("orders", true, ByteString.fromHex("0e"), header))
                         .orElseThrow()
                         .getJson());
     }

@@ -121,7 +121,7 @@ abstract class AbstractReadVerb extends ClientVerb {
     final int read(PartitionTarget where, Position from, boolean follow) {
         KeySeparator separator = keySeparator == null ? null : new KeySeparator(keySeparator);
         TimeKind time = by == null ? TimeKind.APPEND_TIME : TimeKind.parse(by);
-        Optional<RecordDecoder> decoder = decoding.decoder(context, false);
+        Optional<RecordDecoder> decoder = decoding.decoder(context, where.topic(), false);
         decoder.ifPresent(filter::decodeKeysWith);
         RecordPrinter printer =
                 new RecordPrinter(terminal(), where.topic(), format, separator, nullValue, time, decoder);

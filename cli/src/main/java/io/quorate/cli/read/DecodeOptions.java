@@ -25,10 +25,12 @@ final class DecodeOptions {
     }
 
     /** Empty if records keep their bytes. */
-    Optional<RecordDecoder> decoder(CliContext context, boolean hasKeySubject) {
+    Optional<RecordDecoder> decoder(CliContext context, String topic, boolean hasKeySubject) {
         schemas.requireSchemaForMessage(false, false);
         schemas.requireSchemaForMessage(true, hasKeySubject);
-        return isOn() ? Optional.of(new RecordDecoder(schemas.decoder(context), context.terminal())) : Optional.empty();
+        return isOn()
+                ? Optional.of(new RecordDecoder(topic, schemas.decoder(context), context.terminal()))
+                : Optional.empty();
     }
 
     Optional<Encoder> keyEncoder(CliContext context, @Nullable String subject) {

@@ -103,7 +103,7 @@ public final class GetVerb extends ClientVerb {
                 null,
                 null,
                 TimeKind.APPEND_TIME,
-                decoding.decoder(context, keySchema != null));
+                decoding.decoder(context, where.topic(), keySchema != null));
         ReplicaChoice choice = replicas.choice(session.isGiven(), false);
         try (QuorateClient client = connect()) {
             choice.node().ifPresent(node -> AbstractReadVerb.checkReplica(client, where, node));

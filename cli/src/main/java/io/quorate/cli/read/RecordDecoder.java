@@ -19,11 +19,13 @@ import java.util.Optional;
 final class RecordDecoder {
     private static final int MAX_WARNINGS = 10;
 
+    private final String topic;
     private final Decoder decoder;
     private final Terminal terminal;
     private long failures;
 
-    RecordDecoder(Decoder decoder, Terminal terminal) {
+    RecordDecoder(String topic, Decoder decoder, Terminal terminal) {
+        this.topic = topic;
         this.decoder = decoder;
         this.terminal = terminal;
     }
@@ -79,6 +81,7 @@ final class RecordDecoder {
         Optional<byte[]> bytes =
                 isKey ? record.key() : Optional.of(record.value()).filter(value -> record.hasValue());
         return bytes.flatMap(all -> decoder.decode(new Payload(
+                topic,
                 isKey,
                 UnsafeByteOperations.unsafeWrap(all),
                 record.header(Payload.headerName(isKey)).map(UnsafeByteOperations::unsafeWrap))));

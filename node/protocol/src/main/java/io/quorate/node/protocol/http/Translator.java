@@ -123,8 +123,9 @@ final class Translator {
                 RequestBody.receive(exchange, onBody);
             }
         } else {
-            Optional<Decoding> decoding =
-                    route.decodes() && takeDecode(query) ? Optional.of(decodingFor(exchange)) : Optional.empty();
+            Optional<Decoding> decoding = route.decodes() && takeDecode(query)
+                    ? Optional.of(decodingFor(exchange, message))
+                    : Optional.empty();
             JsonInput.readParameters(query, route.input(), message);
             RequestBody.requireEmpty(exchange, () -> call(exchange, route, message, decoding));
         }
@@ -143,11 +144,12 @@ final class Translator {
         return value.equals("true");
     }
 
-    private Decoding decodingFor(Exchange exchange) {
+    private Decoding decodingFor(Exchange exchange, Message.Builder request) {
         if (decodingThreads == null) {
             decodingThreads = new DecodingThreads(backend.schemas(), backend.threadPrefix() + "schemas");
         }
-        return new Decoding(decodingThreads, exchange);
+        FieldDescriptor topic = request.getDescriptorForType().findFieldByName("topic");
+        return new Decoding(decodingThreads, exchange, (String) request.getField(topic));
     }
 
     private static List<Map.Entry<String, String>> queryOf(Request request) {

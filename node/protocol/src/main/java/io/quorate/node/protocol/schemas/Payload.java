@@ -16,12 +16,15 @@ import java.util.UUID;
  *
  * @param header the value of the record's last header with the {@linkplain #headerName name}
  */
-public record Payload(boolean isKey, ByteString bytes, Optional<ByteString> header) {
+public record Payload(String topic, boolean isKey, ByteString bytes, Optional<ByteString> header) {
     public static final int ID_BYTES = 5;
     private static final int GUID_BYTES = 17;
 
-    /** @param id a number, or a GUID */
-    public record Named(String id, boolean isGuid, ByteString body) {}
+    /**
+     * @param id a number, or a GUID
+     * @param subject the one that Confluent's serializers use for the topic. A number has its meaning only in that subject's context
+     */
+    public record Named(String id, boolean isGuid, String subject, ByteString body) {}
 
     public static String headerName(boolean isKey) {
         return isKey ? "__key_schema_id" : "__value_schema_id";
@@ -29,6 +32,7 @@ public record Payload(boolean isKey, ByteString bytes, Optional<ByteString> head
 
     /** The schema's id and all that follows it; empty if no schema is named. */
     public Optional<Named> named() {
+        String subject = topic + (isKey ? "-key" : "-value");
         ByteString start = header.orElse(bytes);
         ByteString rest = header.isPresent() ? bytes : ByteString.EMPTY;
         ByteBuffer prefix = start.substring(0, Math.min(start.size(), GUID_BYTES))
@@ -36,12 +40,14 @@ public record Payload(boolean isKey, ByteString bytes, Optional<ByteString> head
                 .slice();
         if (header.isPresent() && start.size() >= GUID_BYTES && prefix.get(0) == 1) {
             String guid = new UUID(prefix.getLong(1), prefix.getLong(1 + Long.BYTES)).toString();
-            return Optional.of(new Named(guid, true, start.substring(GUID_BYTES).concat(rest)));
+            return Optional.of(
+                    new Named(guid, true, subject, start.substring(GUID_BYTES).concat(rest)));
         }
         // No registry gives out the id 0, and many keys are small numbers of eight bytes.
         if (start.size() >= ID_BYTES && prefix.get(0) == 0 && prefix.getInt(1) > 0) {
             String id = Integer.toString(prefix.getInt(1));
-            return Optional.of(new Named(id, false, start.substring(ID_BYTES).concat(rest)));
+            return Optional.of(
+                    new Named(id, false, subject, start.substring(ID_BYTES).concat(rest)));
         }
         return Optional.empty();
     }

@@ -47,14 +47,16 @@ public final class Decoding {
 
     private final DecodingThreads threads;
     private final Exchange exchange;
+    private final String topic;
     private long maxValueBytes = Long.MAX_VALUE;
 
     /** Set while a turn waits or runs. */
     private @Nullable Runnable turn;
 
-    public Decoding(DecodingThreads threads, Exchange exchange) {
+    public Decoding(DecodingThreads threads, Exchange exchange, String topic) {
         this.threads = threads;
         this.exchange = exchange;
+        this.topic = topic;
         exchange.onEnd(() -> {
             Optional.ofNullable(turn).ifPresent(threads::remove);
             exchange.client().holdBesides(0);
@@ -115,7 +117,7 @@ public final class Decoding {
                 String reason = "a search decodes " + (PAGE_BYTES >> 20) + " MiB of JSON and for "
                         + PAGE_TIME.toSeconds() + " s at most; ask for fewer records";
                 records.forEachRemaining(record -> {
-                    Parts parts = Parts.of(record);
+                    Parts parts = Parts.of(topic, record);
                     answer.addRecords(with(
                             record,
                             parts.key().flatMap(key -> DecodingThreads.failure(key, reason)),
@@ -193,7 +195,7 @@ public final class Decoding {
             long bytes = done.stream().mapToLong(Message::getSerializedSize).sum();
             do {
                 T record = waiting == null ? records.next() : waiting;
-                Parts parts = Parts.of(record);
+                Parts parts = Parts.of(topic, record);
                 Optional<Supplier<Optional<Decoded>>> key = workFor(parts.key(), fetches);
                 Optional<Supplier<Optional<Decoded>>> value = workFor(parts.value(), fetches);
                 waiting = key.isEmpty() || value.isEmpty() ? record : null;
@@ -228,25 +230,25 @@ public final class Decoding {
     }
 
     private record Parts(Optional<Payload> key, Optional<Payload> value) {
-        static Parts of(Message record) {
+        static Parts of(String topic, Message record) {
             if (record instanceof TopicRecord own) {
                 return new Parts(
-                        payload(own.hasKey(), true, own.getKey(), own.getHeadersList()),
-                        payload(!own.getNoValue(), false, own.getValue(), own.getHeadersList()));
+                        payload(topic, own.hasKey(), true, own.getKey(), own.getHeadersList()),
+                        payload(topic, !own.getNoValue(), false, own.getValue(), own.getHeadersList()));
             }
             ReadRecord own = (ReadRecord) record;
             return new Parts(
-                    payload(own.hasKey(), true, own.getKey(), own.getHeadersList()),
-                    payload(!own.getNoValue(), false, own.getValue(), own.getHeadersList()));
+                    payload(topic, own.hasKey(), true, own.getKey(), own.getHeadersList()),
+                    payload(topic, !own.getNoValue(), false, own.getValue(), own.getHeadersList()));
         }
 
         private static Optional<Payload> payload(
-                boolean exists, boolean isKey, ByteString bytes, List<PlainHeader> headers) {
+                String topic, boolean exists, boolean isKey, ByteString bytes, List<PlainHeader> headers) {
             Optional<ByteString> header = headers.stream()
                     .filter(each -> each.getName().equals(Payload.headerName(isKey)))
                     .reduce((earlier, later) -> later)
                     .map(PlainHeader::getValue);
-            return exists ? Optional.of(new Payload(isKey, bytes, header)) : Optional.empty();
+            return exists ? Optional.of(new Payload(topic, isKey, bytes, header)) : Optional.empty();
         }
     }
 
