@@ -22,6 +22,7 @@ const SCHEMAS = [
   avro({name: 'id', type: 'long'}, {name: 'total', type: {type: 'bytes', logicalType: 'decimal', precision: 9, scale: 2}}, {name: 'weight', type: 'float'}),
   {schemaType: 'PROTOBUF', schema: 'syntax = "proto3"; message Order { int64 id = 1; Line line = 2; message Line { string item = 1; } }'},
   {schemaType: 'JSON', schema: '{}'},
+  avro({name: 'flags', type: {type: 'array', items: 'boolean'}}),
 ];
 
 /** Each format, the bytes of a value, and a part of its JSON. */
@@ -34,7 +35,7 @@ const VALUES = [
 const base64 = (/** @type {string} */ hex) => Buffer.from(hex.replaceAll(' ', ''), 'hex').toString('base64');
 
 const registry = createServer((request, response) => {
-  const schema = SCHEMAS[Number(request.url.split('/').at(-1)) - 1];
+  const schema = SCHEMAS[Number(/ids\/(\d+)/.exec(request.url)?.[1]) - 1];
   response.writeHead(schema ? 200 : 404).end(JSON.stringify(schema ?? {}));
 });
 let cluster;
@@ -201,6 +202,17 @@ describe('records with schemas', () => {
     await see(valueOf(page, 'Value schema'), 'has no schema 99');
     await see(value, '00 00 00 00 63 ff');
     await picture('unknown');
+  });
+
+  inSameConsole('are downloaded with their whole JSON, also if the list has only its beginning', async page => {
+    await createTopic(cluster, 'flags', [{valueBase64: base64(`0000000005 d00f ${'01'.repeat(1_000)} 00`)}]);
+    await page.goto(`${cluster.address}#/records?topic=flags`);
+    await see(table(page, 'Records'), 'flags');
+
+    const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Download')]);
+
+    const {decodedValue} = JSON.parse(await readFile(await download.path(), 'utf8'));
+    assert.equal(JSON.parse(decodedValue.json).flags.length, 1_000);
   });
 });
 

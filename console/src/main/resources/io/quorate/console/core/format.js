@@ -65,6 +65,18 @@ export function moment(ms, {millis = false} = {}) {
   return `${today ? '' : `${at.getFullYear()}-${pad(at.getMonth() + 1)}-${pad(at.getDate())} `}${clock(ms, {millis})}`;
 }
 
+/**
+ * Reads a local time such as 2026-03-01 or 2026-03-01 12:00. Undefined if the calendar or the clocks of this zone have no such time.
+ * @param {string} text
+ */
+export function localTime(text) {
+  const [year = NaN, month = NaN, day = NaN, hours = 0, minutes = 0, seconds = 0] = text.split(/[-: T]/).map(Number);
+  const at = new Date(year, month - 1, day, hours, minutes, seconds);
+  // Date carries a surplus over, so that the 30th of February becomes a day in March.
+  const isSame = String([at.getFullYear(), at.getMonth() + 1, at.getDate(), at.getHours(), at.getMinutes(), at.getSeconds()]) === String([year, month, day, hours, minutes, seconds]);
+  return isSame && !Number.isNaN(at.getTime()) ? at : undefined;
+}
+
 /** The words of an enum's value: `words('NODE_STATE_UP', 'NODE_STATE')` is `up`. @param {string} value @param {string} type */
 export const words = (value, type) => value.slice(type.length + 1).toLowerCase().replaceAll('_', ' ');
 

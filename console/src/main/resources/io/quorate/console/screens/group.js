@@ -1,7 +1,7 @@
 // One consumer group: how far it is behind, who owns what, and the changes to its offsets.
 import {call} from '../core/api.js';
 import {quorate} from '../core/commands.js';
-import {ago, capital, count, duration, moment, plural, sentence, words} from '../core/format.js';
+import {ago, capital, count, duration, localTime, moment, plural, sentence, words} from '../core/format.js';
 import {html, nothing, vars} from '../core/html.js';
 import {query} from '../core/query.js';
 import {go, link, param} from '../core/router.js';
@@ -131,10 +131,10 @@ function members({group, members: all, partitions: owned}) {
 /** @param {string} group @param {string[]} topics */
 function reset(group, topics) {
   /** @typedef {import('../ui/action.js').Values} Values */
-  const timeOf = (/** @type {Values} */ value) => new Date(value('to').replace(/^[\d-]{10}$/, '$& 00:00').replace(' ', 'T'));
+  const timeOf = (/** @type {Values} */ value) => localTime(value('to'));
   const target = (/** @type {Values} */ value) => {
     const to = value('to');
-    const where = to === 'start' || to === 'end' ? {[to]: true} : /^\d*$/.test(to) ? {offset: to} : {timeMs: String(timeOf(value).getTime())};
+    const where = to === 'start' || to === 'end' ? {[to]: true} : /^\d*$/.test(to) ? {offset: to} : {timeMs: String(timeOf(value)?.getTime())};
     return {topic: value('topic') || undefined, partition: value('partition') ? Number(value('partition')) : undefined, ...where};
   };
   return actionButton({
@@ -145,12 +145,13 @@ function reset(group, topics) {
     fields: [
       {name: 'topic', label: 'Topic', half: true, required: topics.length === 0, options: topics.length === 0 ? undefined : topics.map(topic => [topic, topic])},
       {name: 'partition', label: 'Partition', placeholder: 'all', pattern: '\\d+', half: true},
-      {name: 'to', label: 'To', value: 'start', required: true, pattern: 'start|end|\\d+|\\d{4}-\\d\\d-\\d\\d([ T]\\d\\d:\\d\\d(:\\d\\d)?)?', hint: 'start, end, an offset, or a local time such as 2026-03-01 12:00.'},
+      {name: 'to', label: 'To', value: 'start', required: true, pattern: 'start|end|\\d+|\\d{4}-\\d\\d-\\d\\d([ T]\\d\\d:\\d\\d(:\\d\\d)?)?', hint: 'start, end, an offset, or a local time such as 2026-03-01 12:00.',
+        check: text => (/^\d{4}-\d\d-\d\d/.test(text) && !localTime(text) ? 'There is no such date or time.' : '')},
     ],
     destroys: () => true,
     route: RESET,
     request: value => ({group, targets: [target(value)]}),
-    command: value => quorate('group reset', [group, [value('topic') || 'TOPIC', value('partition')].filter(Boolean).join('/')], {to: value('to').includes('-') ? (timeOf(value).toJSON() ?? value('to')) : value('to')}),
+    command: value => quorate('group reset', [group, [value('topic') || 'TOPIC', value('partition')].filter(Boolean).join('/')], {to: value('to').includes('-') ? (timeOf(value)?.toJSON() ?? value('to')) : value('to')}),
     preview: async value => {
       const after = await call(RESET, {group, targets: [target(value)], dryRun: true});
       const before = await call('GET /v1/groups/{group}/offsets', {group, topics: [value('topic')], skipLag: true});

@@ -81,7 +81,7 @@ export const append = topic => guardedButton(html`${icon('plus')}Append`, () => 
   {right: {operation: 'write', topic: topic.name}, look: 'primary'});
 
 /** @param {string} topic @param {Api['TopicRecord']} record */
-const whole = (topic, record) => (record.valueSizeBytes ? fetchRecord(topic, record) : Promise.resolve(record));
+const whole = (topic, record) => (record.valueSizeBytes || record.decodedValue?.jsonSizeBytes || record.decodedKey?.jsonSizeBytes ? fetchRecord(topic, record) : Promise.resolve(record));
 
 /** @param {unknown} failure */
 const report = failure => toast('bad', sentence(Refusal.of(failure).message));
@@ -133,7 +133,7 @@ export const downloadValue = (topic, record) => downloadButton('Save the value',
 
 /** Saves whole records as JSON lines, with those of each partition in order. @param {string} topic @param {Api['TopicRecord'][]} records */
 export const downloadRecords = (topic, records) => downloadButton('Download', async () => {
-  const size = records.reduce((sum, record) => sum + (record.valueSizeBytes ?? 0), 0);
+  const size = records.reduce((sum, record) => sum + (record.valueSizeBytes ?? 0) + (record.decodedValue?.jsonSizeBytes ?? 0), 0);
   if (size > MAX_DOWNLOAD_BYTES) {
     throw new Refusal(413, {message: `these values have ${bytes(size)}, and a download takes ${bytes(MAX_DOWNLOAD_BYTES)}; use quorate read -o json`});
   }
