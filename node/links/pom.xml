@@ -13,7 +13,7 @@
   <dependencies>
     <dependency>
       <groupId>io.quorate</groupId>
-      <artifactId>quorate-node-groups</artifactId>
+      <artifactId>quorate-node-queues</artifactId>
     </dependency>
     <dependency>
       <groupId>io.quorate</groupId>

@@ -204,6 +204,12 @@ public enum Feature {
      */
     LINKS(4),
 
+    /** A copy trims only what a complete round of its link allows. The questions for reports, and their answers, have starts. */
+    TRIMS_BY_ROUND(5),
+
+    /** A restore pauses links, and the registry has a command that ends the pause. */
+    PAUSED_LINKS(5),
+
     /** The registry remembers when users were deleted, so that their earlier certificates stay invalid. */
     DELETED_USERS(5);
 

@@ -76,7 +76,7 @@ public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, P
     }
 
     /** Asks all nodes that are up. The answer comes in a later turn. */
-    static void ask(NodeContext node, String link, Consumer<Copies> then) {
+    static void ask(NodeContext node, String link, List<CopyReportRequest.Trim> trims, Consumer<Copies> then) {
         List<NodeId> up = node.metadata().members().stream()
                 .filter(member -> !member.equals(node.self()) && node.peers().isUp(member))
                 .collect(Collectors.toCollection(ArrayList::new));
@@ -84,7 +84,8 @@ public record Copies(MetadataStateMachine registry, long askedNanos, Map<Long, P
         Map<Long, PartitionReport> reports = new TreeMap<>();
         long askedNanos = node.loop().clock().nanoTime();
         int[] open = {up.size()};
-        CopyReportRequest request = CopyReportRequest.newBuilder().setLink(link).build();
+        CopyReportRequest request =
+                CopyReportRequest.newBuilder().setLink(link).addAllTrims(trims).build();
         up.forEach(asked -> node.questions().askWhileConnected(asked, REPORT.question(request), result -> {
             result.ifOkOrElse(
                     report -> PartitionReport.decode(report)

@@ -46,6 +46,7 @@ public final class LinkLeader {
     private final Supplier<CopiedOffsets.Stamp> stamps;
     private final LinkStatus status;
     private final Tombstones tombstones;
+    private final Trims trims;
     private final Standby standby;
     private final long sinceMillis;
 
@@ -73,6 +74,7 @@ public final class LinkLeader {
         this.stamps = stamps;
         this.status = new LinkStatus(node);
         this.tombstones = new Tombstones(node);
+        this.trims = new Trims(node.features());
         this.standby = new Standby(node, link, source);
         this.sinceMillis = node.time().millis();
     }
@@ -217,6 +219,10 @@ public final class LinkLeader {
         return tombstones;
     }
 
+    Trims trims() {
+        return trims;
+    }
+
     CopiedOffsets coordinators() {
         return coordinators;
     }
@@ -271,7 +277,11 @@ public final class LinkLeader {
     }
 
     void askCopies(Consumer<Copies> then) {
-        Copies.ask(node, created.getName(), noting(copies -> status.onCopies(copies, copiedTopics()), then));
+        Copies.ask(
+                node,
+                created.getName(),
+                trims.allowed(),
+                noting(copies -> status.onCopies(copies, copiedTopics()), then));
     }
 
     boolean isFenced() {

@@ -180,6 +180,13 @@ final class Promotion {
             respond();
             return;
         }
+        if (!leader.trims().lacking(open, first, copies).isEmpty()) {
+            // The rounds may wait for a topic that is not promoted now.
+            leader.trims().allow(open, first, copies);
+            obstacles.add("the copy still has records that the source has deleted; try again");
+            leader.askCopies(told -> respond());
+            return;
+        }
         leader.inTurn(done -> {
             // A new instance knows no stored offset, so it sends them all.
             new GroupCopies(leader.coordinators()).copy(leader.nextStamp(), second, open, copies, troubles -> {

@@ -218,7 +218,7 @@ public final class Reversal {
     }
 
     private void askPartitions(Cluster cluster) {
-        Copies.ask(node, other.getName(), copies -> {
+        Copies.ask(node, other.getName(), List.of(), copies -> {
             List<StoredLinkedTopic> topics = node.registry().links().topicsOf(other.getName());
             if (own().filter(StoredLink::getFenced).isEmpty()) {
                 obstacles.add("the link has changed meanwhile; try again");

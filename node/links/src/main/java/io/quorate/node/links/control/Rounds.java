@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  * <ol>
  *   <li>It reads the {@link SourceState}: first the groups, and then the ends.
  *   <li>It waits until all topics have reached those ends. First copies and halted topics are exempt.
- *   <li>It stores the groups' offsets.
+ *   <li>It stores the groups' offsets, and allows the {@link Trims} that the last round has read.
  * </ol>
  *
  * <p>The link has then copied until the start of that round. Now and then a round begins with a {@link TopicSync}. Event loop only.
@@ -136,6 +136,7 @@ final class Rounds {
             status.onGroups(source.groups().size(), troubles);
             if (troubles.isEmpty()) {
                 status.onCopiedUntil(source.startMillis(), complete);
+                round.before().ifPresent(earlier -> leader.trims().allow(topics, earlier, copies));
             }
             leader.advance(advanced, result -> end(round.startNanos()));
         });

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
+import io.quorate.internal.v1.CopyReportRequest;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.Result;
@@ -93,6 +94,13 @@ public final class LinkCopier {
                 result.ifOkOrElse(
                         cluster -> partitions.values().forEach(each -> each.noteEpoch(cluster)), refusal -> {});
             });
+        }
+    }
+
+    public void allowTrim(CopyReportRequest.Trim trim) {
+        PartitionCopier partition = partitions.get(trim.getGroupId());
+        if (partition != null && partition.number() == trim.getNumber()) {
+            partition.allowTrim(trim.getOffset());
         }
     }
 

@@ -11,6 +11,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.cluster.link.LinkTable;
 import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.links.source.Source;
 import io.quorate.node.links.source.SourceCalls.Cluster;
 import io.quorate.node.links.source.SourceCalls.Ends;
@@ -115,6 +116,9 @@ final class PartitionCopier {
     /** Takes the answer that has come before the commit. */
     private @Nullable Runnable afterCommit;
 
+    /** The registry's leader has allowed a trim up to here, after a complete round. */
+    private long allowedStart;
+
     private String trouble = "";
     private boolean isHalted;
     private OptionalLong stalledSinceNanos = OptionalLong.empty();
@@ -193,6 +197,11 @@ final class PartitionCopier {
         isQuiet = fetched.pieces().isEmpty() && fetched.ends().stableOffset() <= progress.nextOffset();
     }
 
+    /** The trim follows with the next fetch, which shows that the checked history begins there too. */
+    void allowTrim(long offset) {
+        allowedStart = Math.max(allowedStart, offset);
+    }
+
     /** Whether the source had nothing new at the last fetch. */
     boolean isQuiet() {
         return isQuiet;
@@ -230,6 +239,7 @@ final class PartitionCopier {
                         name.groupId(),
                         number(),
                         known.generation(),
+                        trimsByRound() ? known.startOffset() : 0,
                         known.nextOffset(),
                         known.state().recordsEnd(),
                         false,
@@ -449,16 +459,30 @@ final class PartitionCopier {
         });
     }
 
-    private void trim(long startOffset) {
+    private void trim(long sourceStart) {
         Runnable goOn = () -> {
             onServed();
             goTo(isChecked ? Phase.READY : Phase.NEW);
         };
-        if (startOffset > progress.startOffset()) {
-            step(new LinkStep.Trim(number(), startOffset), goOn);
+        boolean isEmpty = progress.startOffset() == progress.nextOffset();
+        long start = isEmpty || !trimsByRound() ? sourceStart : Math.min(sourceStart, allowedStart);
+        if (start > progress.startOffset()) {
+            step(new LinkStep.Trim(number(), start), () -> passTo(sourceStart, goOn));
         } else {
-            goOn.run();
+            passTo(sourceStart, goOn);
         }
+    }
+
+    private void passTo(long sourceStart, Runnable then) {
+        if (sourceStart > progress.nextOffset()) {
+            step(new LinkStep.Pass(number(), sourceStart), then);
+        } else {
+            then.run();
+        }
+    }
+
+    private boolean trimsByRound() {
+        return node.features().isOn(Feature.TRIMS_BY_ROUND);
     }
 
     private void onRefusedFetch(Refusal refusal) {

@@ -14,6 +14,7 @@ public record PartitionReport(
         long groupId,
         long number,
         long generation,
+        long startOffset,
         long nextOffset,
         long recordsEnd,
         boolean isReleased,
@@ -31,6 +32,7 @@ public record PartitionReport(
                 groupId,
                 number,
                 generation,
+                startOffset,
                 nextOffset,
                 recordsEnd,
                 isReleased,
@@ -54,6 +56,7 @@ public record PartitionReport(
                     .setNumber(each.number)
                     .setRecordsEnd(each.recordsEnd)
                     .setGeneration(each.generation)
+                    .setStartOffset(each.startOffset)
                     .setNextOffset(each.nextOffset)
                     .setReleased(each.isReleased)
                     .setChecked(each.isChecked)
@@ -72,6 +75,7 @@ public record PartitionReport(
                         each.getGroupId(),
                         each.getNumber(),
                         each.getGeneration(),
+                        each.getStartOffset(),
                         each.getNextOffset(),
                         each.getRecordsEnd(),
                         each.getReleased(),

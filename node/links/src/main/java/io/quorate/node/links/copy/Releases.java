@@ -86,6 +86,7 @@ public final class Releases {
                         each.name().groupId(),
                         each.number(),
                         progress.generation(),
+                        0,
                         progress.nextOffset(),
                         progress.state().recordsEnd(),
                         true,

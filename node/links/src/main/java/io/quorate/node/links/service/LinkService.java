@@ -2,6 +2,7 @@
 package io.quorate.node.links.service;
 
 import io.quorate.internal.v1.CopyReport;
+import io.quorate.internal.v1.CopyReportRequest;
 import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.internal.v1.StoredLinkedTopic.Stage;
@@ -95,8 +96,7 @@ public final class LinkService implements NodeService {
         this.losses = new AcceptedLosses(node);
         coordinators.holdWhile(topic -> node.registry().links().isLinked(topic));
         node.factory().findPromotionsIn(partition -> node.registry().links().promotionOf(partition));
-        Copies.REPORT.register(
-                node.questions(), (request, answer) -> answer.accept(new Result.Ok<>(report(request.getLink()))));
+        Copies.REPORT.register(node.questions(), (request, answer) -> answer.accept(new Result.Ok<>(report(request))));
     }
 
     @Override
@@ -209,13 +209,17 @@ public final class LinkService implements NodeService {
         }
     }
 
-    private CopyReport report(String link) {
+    private CopyReport report(CopyReportRequest request) {
+        String link = request.getLink();
         List<PartitionReport> reports = new ArrayList<>(releases.reports(topic -> node.registry()
                 .links()
                 .topic(topic)
                 .filter(found -> found.getLink().equals(link) && found.getStage() == Stage.STAGE_PROMOTING)
                 .isPresent()));
-        Optional.ofNullable(running.get(link)).ifPresent(each -> reports.addAll(each.copier.reports()));
+        Optional.ofNullable(running.get(link)).ifPresent(each -> {
+            request.getTrimsList().forEach(each.copier::allowTrim);
+            reports.addAll(each.copier.reports());
+        });
         return PartitionReport.encode(reports);
     }
 

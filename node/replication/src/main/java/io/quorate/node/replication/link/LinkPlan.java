@@ -54,6 +54,7 @@ public final class LinkPlan {
         return switch (step) {
             case LinkStep.Follow follow -> whyTooHigh(follow.nextOffset()).or(() -> follow(follow));
             case LinkStep.Copy copy -> whyNotCopying(copy.number()).or(() -> copy(copy));
+            case LinkStep.Pass pass -> whyNotCopying(pass.number()).or(() -> pass(pass.offset()));
             case LinkStep.Trim trim -> whyNotCopying(trim.number()).or(() -> trim(trim.offset()));
             case LinkStep.Halt halt -> whyNotFollowing(halt.number()).or(() -> halt(halt.reason()));
             case LinkStep.Release release -> release(release);
@@ -137,13 +138,18 @@ public final class LinkPlan {
                 && offsets == batch.nextOffset() - batch.baseOffset();
     }
 
-    private Optional<Refusal> trim(long offset) {
+    private Optional<Refusal> pass(long offset) {
         Optional<Refusal> refusal = whyTooHigh(offset);
+        if (refusal.isEmpty() && offset > nextOffset) {
+            change(link.overtaken(offset, nextOffset));
+            skipTo(offset);
+        }
+        return refusal;
+    }
+
+    private Optional<Refusal> trim(long offset) {
+        Optional<Refusal> refusal = pass(offset);
         if (refusal.isEmpty() && offset > lowWatermark) {
-            if (offset > nextOffset) {
-                change(link.overtaken(offset, nextOffset));
-                skipTo(offset);
-            }
             entries.add(new LinkEntry.Trim(offset));
         }
         return refusal;

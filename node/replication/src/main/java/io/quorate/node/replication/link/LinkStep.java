@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * <pre>
  *   never linked ──Follow──► following ──Release──► released
- *                         Copy, Trim, Halt  ◄──Follow── (with a higher number)
+ *                   Copy, Pass, Trim, Halt  ◄──Follow── (with a higher number)
  * </pre>
  *
  * <p>A step with a number is refused as CHANGE_REFUSED unless the partition follows that attachment. {@link Follow} and
@@ -49,9 +49,12 @@ public sealed interface LinkStep {
     record Piece(int epoch, long nextOffset, Optional<StoredBatch> batch) {}
 
     /**
-     * Deletes the records below the start of the source. If that lies beyond the end of the log, the offsets between become a
-     * hole, and the epoch is unknown. They count as missed unless the log has had no offset yet.
+     * Goes on at the start of the source, if that lies beyond the end of the log. The offsets between become a hole, and the epoch
+     * is unknown. They count as missed unless the log has had no offset yet.
      */
+    record Pass(long number, long offset) implements LinkStep {}
+
+    /** Like {@link Pass}, and deletes the records below that start. */
     record Trim(long number, long offset) implements LinkStep {}
 
     /** Ends the copying for good, and keeps all records. */

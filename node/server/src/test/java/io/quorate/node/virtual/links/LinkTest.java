@@ -113,6 +113,7 @@ class LinkTest {
         source.log("orders", 1).append("c");
         orders.trim(1);
         linked.awaitCopied();
+        linked.awaitTrims();
 
         assertEquals(
                 List.of("orders", "table"),
@@ -547,7 +548,7 @@ class LinkTest {
 
         orders.append("missed", "c");
         orders.trim(2);
-        linked.awaitCopied();
+        linked.awaitTrims();
 
         linked.assertEqual("orders", 0);
         assertHas(linked.obstacles(), "deleted records before they were copied");

@@ -196,6 +196,13 @@ final class LinkedCluster {
                                         || stateOf(link, topic) == LinkedTopic.State.STATE_PROMOTED));
     }
 
+    /** One round reads a start, the next allows the trim, and the third tells the partition's leader. */
+    void awaitTrims() {
+        for (int round = 0; round < 4; round++) {
+            awaitCopied();
+        }
+    }
+
     LinkDescription awaitTrouble(String text) {
         return await(text, link -> link.getTroublesList().toString().contains(text));
     }
