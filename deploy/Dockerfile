@@ -14,14 +14,14 @@ COPY cli/target/quorate /opt/quorate
 
 # An archive of classes fits only the Java that made it, so this image makes its own. It also runs a cluster
 # under load, for a cache with the compilers' profiles. 7400 is the only account that the node needs; it owns its data
-# and nothing else.
+# and nothing else but the directory in which the compose files note that they have founded their cluster.
 #
 # That takes minutes. For a trial, --build-arg QUORATE_CDS=brief is quicker, but the nodes then take longer to warm up.
 ARG QUORATE_CDS=create
 RUN rm -f /opt/quorate/lib/*.jsa* /opt/quorate/lib/*.aot* \
  && /opt/quorate/bin/quorate training \
- && mkdir -p /var/lib/quorate \
- && chown 7400:7400 /var/lib/quorate \
+ && mkdir -p /var/lib/quorate /var/lib/quorate-founded \
+ && chown 7400:7400 /var/lib/quorate /var/lib/quorate-founded \
  && chmod 700 /var/lib/quorate
 
 ENV PATH=/opt/quorate/bin:$PATH \

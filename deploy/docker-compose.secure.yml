@@ -13,6 +13,19 @@ x-node: &node
     dockerfile: deploy/Dockerfile
     args:
       BASE_IMAGE: ${BASE_IMAGE:-eclipse-temurin:25-jre}
+  # Only a node's first start may found the cluster. The note of that start is on another volume, so it outlives the node's own.
+  entrypoint:
+    - sh
+    - -ec
+    - |
+      note=/var/lib/quorate-founded/$$QUORATE_NODE_ID
+      if [ "$$1" = server ] && [ ! -e "$$note" ]; then
+        quorate cluster init /var/lib/quorate
+        touch "$$note"
+      fi
+      exec quorate "$$@"
+    - start
+  command: [server]
   restart: unless-stopped
   stop_grace_period: 60s
   # Heap, direct memory and budgets follow from this limit.
@@ -53,7 +66,7 @@ services:
       QUORATE_TLS_CERT_FILE: /etc/quorate/node-1.crt
       QUORATE_TLS_KEY_FILE: /etc/quorate/node-1.key
     ports: ["${SECURE_BIND:-127.0.0.1}:7400:7400", "${SECURE_BIND:-127.0.0.1}:7600:7600", "${SECURE_BIND:-127.0.0.1}:19092:19092"]
-    volumes: ["secure-n1:/var/lib/quorate", "./secrets/n1:/etc/quorate:ro,z"]
+    volumes: ["secure-n1:/var/lib/quorate", "secure-founded:/var/lib/quorate-founded", "./secrets/n1:/etc/quorate:ro,z"]
 
   n2:
     <<: *node
@@ -67,7 +80,7 @@ services:
       QUORATE_TLS_CERT_FILE: /etc/quorate/node-2.crt
       QUORATE_TLS_KEY_FILE: /etc/quorate/node-2.key
     ports: ["${SECURE_BIND:-127.0.0.1}:7401:7401", "${SECURE_BIND:-127.0.0.1}:7601:7600", "${SECURE_BIND:-127.0.0.1}:19093:19093"]
-    volumes: ["secure-n2:/var/lib/quorate", "./secrets/n2:/etc/quorate:ro,z"]
+    volumes: ["secure-n2:/var/lib/quorate", "secure-founded:/var/lib/quorate-founded", "./secrets/n2:/etc/quorate:ro,z"]
 
   n3:
     <<: *node
@@ -81,7 +94,7 @@ services:
       QUORATE_TLS_CERT_FILE: /etc/quorate/node-3.crt
       QUORATE_TLS_KEY_FILE: /etc/quorate/node-3.key
     ports: ["${SECURE_BIND:-127.0.0.1}:7402:7402", "${SECURE_BIND:-127.0.0.1}:7602:7600", "${SECURE_BIND:-127.0.0.1}:19094:19094"]
-    volumes: ["secure-n3:/var/lib/quorate", "./secrets/n3:/etc/quorate:ro,z"]
+    volumes: ["secure-n3:/var/lib/quorate", "secure-founded:/var/lib/quorate-founded", "./secrets/n3:/etc/quorate:ro,z"]
 
 networks:
   quorate: {}
@@ -90,3 +103,4 @@ volumes:
   secure-n1: {}
   secure-n2: {}
   secure-n3: {}
+  secure-founded: {}

@@ -15,6 +15,19 @@ x-node: &node
     dockerfile: deploy/Dockerfile
     args:
       BASE_IMAGE: ${BASE_IMAGE:-eclipse-temurin:25-jre}
+  # Only a node's first start may found the cluster. The note of that start is on another volume, so it outlives the node's own.
+  entrypoint:
+    - sh
+    - -ec
+    - |
+      note=/var/lib/quorate-founded/$$QUORATE_NODE_ID
+      if [ "$$1" = server ] && [ ! -e "$$note" ]; then
+        quorate cluster init /var/lib/quorate
+        touch "$$note"
+      fi
+      exec quorate "$$@"
+    - start
+  command: [server]
   restart: unless-stopped
   stop_grace_period: 60s
   # Heap, direct memory and budgets follow from this limit.
@@ -29,6 +42,7 @@ x-node: &node
 x-environment: &environment
   QUORATE_CLUSTER_ID: compose
   QUORATE_CLUSTER_NODES: 1@n1:7500,2@n2:7500,3@n3:7500
+  QUORATE_SECURITY_ALLOW_OPEN: "true"
   QUORATE_PEER_LISTEN: 0.0.0.0:7500
   QUORATE_HTTP_LISTEN: 0.0.0.0:7600
   QUORATE_METRICS_LISTEN: 0.0.0.0:7700
@@ -58,7 +72,7 @@ services:
       QUORATE_KAFKA_LISTEN: 0.0.0.0:19092
       QUORATE_KAFKA_LISTENERS: inner PLAINTEXT 0.0.0.0:9092 n1:9092
     ports: ["127.0.0.1:7400:7400", "127.0.0.1:7600:7600", "127.0.0.1:19092:19092"]
-    volumes: ["n1:/var/lib/quorate"]
+    volumes: ["n1:/var/lib/quorate", "founded:/var/lib/quorate-founded"]
 
   n2:
     <<: *node
@@ -70,7 +84,7 @@ services:
       QUORATE_KAFKA_LISTEN: 0.0.0.0:19093
       QUORATE_KAFKA_LISTENERS: inner PLAINTEXT 0.0.0.0:9092 n2:9092
     ports: ["127.0.0.1:7401:7401", "127.0.0.1:7601:7600", "127.0.0.1:19093:19093"]
-    volumes: ["n2:/var/lib/quorate"]
+    volumes: ["n2:/var/lib/quorate", "founded:/var/lib/quorate-founded"]
 
   n3:
     <<: *node
@@ -82,7 +96,7 @@ services:
       QUORATE_KAFKA_LISTEN: 0.0.0.0:19094
       QUORATE_KAFKA_LISTENERS: inner PLAINTEXT 0.0.0.0:9092 n3:9092
     ports: ["127.0.0.1:7402:7402", "127.0.0.1:7602:7600", "127.0.0.1:19094:19094"]
-    volumes: ["n3:/var/lib/quorate"]
+    volumes: ["n3:/var/lib/quorate", "founded:/var/lib/quorate-founded"]
 
   prometheus:
     <<: *monitor
@@ -121,4 +135,5 @@ volumes:
   n1: {}
   n2: {}
   n3: {}
+  founded: {}
   prometheus: {}

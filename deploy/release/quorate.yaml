@@ -19,11 +19,9 @@ cluster:
 node:
   # The id of this node.
   id: 1
-  # On an empty directory, wait for `quorate cluster init` or for the cluster. So a lost disk starts no second cluster.
-  join: true
 
 client:
-  # Where programs reach this node. Without the sections tls and auth below, let nobody else reach it.
+  # Where programs reach this node. Any address beyond loopback needs the sections tls and auth below.
   listen: 127.0.0.1:7400
   # For programs on other machines:
   # listen: 0.0.0.0:7400
@@ -33,7 +31,7 @@ data:
   # An empty directory of this node alone, on a local disk. The systemd unit creates /var/lib/quorate for it.
   dir: quorate-data
 
-# Encryption on all ports. `quorate cert` makes the files.
+# Encryption on all ports. `quorate cert cluster` makes the files of this section and the next.
 # tls:
 #   mode: require
 #   cert_file: /etc/quorate/node-1.crt

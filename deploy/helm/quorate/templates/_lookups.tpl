@@ -24,6 +24,23 @@
 {{- end }}
 {{- end }}
 
+{{/*
+The end of the time in which nodes may found the cluster. No pod can tell the chart that this has happened. So an install
+allows an hour, and an upgrade ends that time early if it sees a ready node.
+*/}}
+{{- define "quorate.foundUntil" -}}
+{{- $before := include "quorate.before" . | fromYaml }}
+{{- if dig "status" "readyReplicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "quorate.name" .)) }}
+{{- 0 }}
+{{- else if .Values.foundUntil }}
+{{- mustToDate "2006-01-02T15:04:05Z07:00" .Values.foundUntil | unixEpoch }}
+{{- else if or $before .Values.gitOps }}
+{{- get $before "found-until" | default 0 }}
+{{- else }}
+{{- now | dateModify "1h" | unixEpoch }}
+{{- end }}
+{{- end }}
+
 {{/* Not empty if the objects that the values name may come with this command, because a parent chart renders them. */}}
 {{- define "quorate.hasParent" -}}
 {{ regexFind "/charts/" .Template.BasePath }}

@@ -125,6 +125,8 @@ resources:
 - {name: QUORATE_TLS_CERT_FILE, value: /etc/quorate/tls/node-$(ID).crt}
 - {name: QUORATE_TLS_KEY_FILE, value: /etc/quorate/tls/node-$(ID).key}
 - {name: QUORATE_AUTH_ADMIN_FILE, value: /etc/quorate/admin/admin}
+{{- else }}
+- {name: QUORATE_SECURITY_ALLOW_OPEN, value: "true"}
 {{- end }}
 {{- if (.Values.links).secret }}
 - {name: QUORATE_LINKS_SOURCES_DIR, value: /etc/quorate/links}

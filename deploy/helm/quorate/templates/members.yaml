@@ -17,6 +17,8 @@ data:
   members: {{ join "," $members | quote }}
   # Only these nodes may found a cluster. A founder that was removed returns as a node that joins.
   founders: {{ .Values.founders | default (min ($before.founders | default .Values.nodes) .Values.nodes) | quote }}
+  # After this time, in seconds since 1970, a node on an empty volume waits for the others.
+  found-until: {{ include "quorate.foundUntil" . | quote }}
   tls: {{ .Values.tls.source }}
   storage: {{ include "quorate.storage" . | quote }}
   pod: {{ include "quorate.podDigest" . | quote }}

@@ -98,7 +98,9 @@ spec:
           [ ! -s "$cluster/stopped-$ID" ] || echo "node $ID waits, because the chart's value \"stopped\" names it"
           while [ -s "$cluster/stopped-$ID" ]; do sleep 1; done
           export QUORATE_CLUSTER_NODES="$(cat $cluster/members)"
-          [ "$ID" -le "$(cat $cluster/founders)" ] || export QUORATE_NODE_JOIN=true
+          if [ "$ID" -le "$(cat $cluster/founders)" ] && [ "$(date +%s)" -lt "$(cat $cluster/found-until)" ]; then
+            quorate cluster init "$QUORATE_DATA_DIR" >/dev/null
+          fi
           [ -z "$ZONE" ] || export QUORATE_NODE_ZONE="$ZONE"
           {{- if (.Values.external).type }}
           export QUORATE_KAFKA_LISTENERS="{{ include "quorate.externalListener" (list . "${ID}") }}"

@@ -106,6 +106,7 @@ final class TrainingVerb extends Verb {
                             "cluster.id: training",
                             "cluster.nodes:\n  - " + String.join("\n  - ", peers),
                             "node.id: " + node,
+                            "node.join: false",
                             "client.listen: " + LoopbackPorts.HOST + ":" + ports.get(node - 1),
                             "http.listen: " + LoopbackPorts.HOST + ":" + ports.get(2 * NODES + node - 1),
                             "kafka.listen: " + LoopbackPorts.HOST + ":" + ports.get(3 * NODES + node - 1)));

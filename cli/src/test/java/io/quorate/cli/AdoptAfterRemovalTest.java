@@ -88,6 +88,7 @@ class AdoptAfterRemovalTest {
                 "cluster.id=shrunk",
                 "cluster.nodes=1@" + address(0) + ",2@" + address(1) + ",3@" + address(2),
                 "node.id=" + id,
+                "node.join=false",
                 "client.listen=" + address(2 + id),
                 "data.dir=" + directory.resolve("node-" + id),
                 "log.zero_ahead_bytes=64KiB");

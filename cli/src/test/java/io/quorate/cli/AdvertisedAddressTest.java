@@ -40,6 +40,7 @@ class AdvertisedAddressTest {
                 "cluster.id=advertised",
                 "cluster.nodes=1@" + address(0) + ",2@" + address(1),
                 "node.id=" + id,
+                "node.join=false",
                 "client.listen=" + address(1 + id),
                 "client.advertise=" + address(3 + id),
                 "data.dir=" + directory.resolve("node-" + id),

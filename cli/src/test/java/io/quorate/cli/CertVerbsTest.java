@@ -11,12 +11,14 @@ import io.quorate.node.config.TlsConfig;
 import io.quorate.node.config.TlsMode;
 import io.quorate.node.protocol.tls.NodeTls;
 import io.quorate.raft.log.NodeId;
+import io.quorate.wire.tls.AlternativeNames;
 import io.quorate.wire.tls.Identities;
 import io.quorate.wire.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -45,6 +47,50 @@ class CertVerbsTest {
     @BeforeEach
     void init() {
         assertEquals(0, cert("init shop").exitCode());
+    }
+
+    private CliUnderTest.Ran withContexts(String arguments) {
+        Map<String, String> variables = Map.of(
+                "QUORATE_CONTEXTS_FILE", directory.resolve("contexts.json").toString());
+        return new CliUnderTest(directory, variables).run(arguments.split(" "));
+    }
+
+    @Test
+    @DisplayName("prepares a whole cluster: private files for each node, and a context with the administrator's login")
+    void cluster() throws IOException {
+        CliUnderTest.Ran ran = withContexts("cert cluster mall log-1.example log-2.example:7401 --dir mall");
+
+        assertEquals(0, ran.exitCode(), ran::toString);
+        Path second = directory.resolve("mall/node-2");
+        Path password = directory.resolve("mall/admin.password");
+        assertTrue(AlternativeNames.covers(
+                Pem.certificates(second.resolve("node-2.crt")).getFirst(), "log-2.example"));
+        assertEquals("admin:" + Files.readString(password), Files.readString(second.resolve("admin")));
+        assertFalse(Files.exists(second.resolve("ca.key")));
+        for (Path secret : List.of(password, second.resolve("admin"))) {
+            assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(secret)));
+        }
+        String contexts = withContexts("context list").out();
+        assertTrue(
+                contexts.matches("(?s).*mall\\s+yes\\s+log-1.example:7400,log-2.example:7401\\s.*user=admin.*"),
+                contexts);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "other log-1.example, certs, an authority is never replaced",
+        "mall log-1.example, new, the context mall exists",
+        "other log-1.example 0.0.0.0, new, 0.0.0.0"
+    })
+    @DisplayName("prepares no cluster over an authority or a context, or with a wrong host, and then writes nothing")
+    void noCluster(String arguments, String authority, String cause) {
+        withContexts("cert cluster mall log-1.example --dir mall");
+
+        CliUnderTest.Ran ran = withContexts("cert cluster " + arguments + " --dir " + authority);
+
+        assertTrue(ran.exitCode() != 0 && ran.err().contains(cause), ran::toString);
+        assertFalse(Files.exists(directory.resolve(authority).resolve("admin.password")));
+        assertFalse(Files.exists(directory.resolve("new")));
     }
 
     @Test

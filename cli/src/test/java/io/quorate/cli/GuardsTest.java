@@ -80,6 +80,7 @@ class GuardsTest {
                     "cluster.id=guards",
                     "cluster.nodes=" + members,
                     "node.id=" + id,
+                    "node.join=false",
                     "client.listen=127.0.0.1:" + ports.get(id + 2),
                     "data.dir=" + directory.resolve("node-" + id),
                     "log.zero_ahead_bytes=64KiB",

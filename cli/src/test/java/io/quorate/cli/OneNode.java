@@ -61,6 +61,7 @@ public final class OneNode {
                         List.of(
                                 "cluster.nodes=1@127.0.0.1:" + ports.get(0),
                                 "node.id=1",
+                                "node.join=false",
                                 "client.listen=127.0.0.1:" + ports.get(1),
                                 "data.dir=" + directory.resolve("node-1"),
                                 "log.zero_ahead_bytes=64KiB")),

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -93,6 +94,33 @@ class ShowConfigTest {
             assertEquals(ExitCode.PRECONDITION, ran.exitCode());
             assertTrue(ran.err().contains("belongs to node 2 of cluster 'shop'"), ran.err());
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            client.listen=192.0.2.1:1 |                         | has no TLS
+            peer.listen=0.0.0.0:1     |                         | has no TLS
+            http.listen=[::]:1        |                         | has no TLS
+            kafka.listen=0.0.0.0:1    |                         | has no TLS
+            metrics.listen=0.0.0.0:1  |                         | has no TLS
+            peer.listen=0.0.0.0:1     | TLS -s tls.mode=prefer  | takes plain text with tls.mode prefer
+            peer.listen=0.0.0.0:1     | TLS                     | has no administrator; set auth.admin_file
+            """)
+    @DisplayName("refuses a port beyond loopback without TLS and an administrator, unless an open cluster is allowed")
+    void exposed(String port, @Nullable String options, String lack) {
+        String tls = "-s tls.cert_file=DIR/node-1.crt -s tls.key_file=DIR/node-1.key -s tls.ca_file=DIR/ca.crt"
+                .replace("DIR", directory.resolve("certs").toString());
+        String check = "server --check -s cluster.id=shop -s cluster.nodes=1@127.0.0.1:2 -s node.id=1 -s data.dir="
+                + directory.resolve("data") + " -s " + port
+                + (options == null ? "" : " " + options.replace("TLS", tls));
+
+        Ran ran = run(check);
+
+        assertEquals(ExitCode.USAGE, ran.exitCode());
+        assertTrue(ran.err().contains("beyond loopback (" + port.replaceFirst("=.*", ")")), ran.err());
+        assertTrue(ran.err().contains(lack) && ran.err().contains("security.allow_open"), ran.err());
+        assertEquals(0, run(check + " -s security.allow_open=true").exitCode());
+        assertEquals(0, run("server --check --config node.yaml -s " + port).exitCode());
     }
 
     @Test

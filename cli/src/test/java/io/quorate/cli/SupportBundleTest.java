@@ -116,6 +116,7 @@ class SupportBundleTest {
                                 "cluster.id=bundled",
                                 "cluster.nodes=1@" + address(0) + ",2@" + address(1),
                                 "node.id=" + node,
+                                "node.join=false",
                                 "client.listen=" + address(1 + node),
                                 "data.dir=" + directory.resolve("node-" + node),
                                 "log.zero_ahead_bytes=64KiB",

@@ -113,7 +113,7 @@ public interface Admin {
     TailInfo trim(String topic, int partition, long offset);
 
     /**
-     * Lets a new node join the cluster. Start it with {@code node.join} on an empty directory.
+     * Lets a new node join the cluster. Start it on an empty directory.
      *
      * @param peerAddress host:port at which the other nodes reach it
      * @return a sentence that says what happens now

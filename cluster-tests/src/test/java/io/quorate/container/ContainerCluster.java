@@ -154,6 +154,8 @@ final class ContainerCluster implements AutoCloseable {
                 .withEnv("QUORATE_CLUSTER_ID", "container-test")
                 .withEnv("QUORATE_CLUSTER_NODES", everyNode)
                 .withEnv("QUORATE_NODE_ID", String.valueOf(node))
+                .withEnv("QUORATE_NODE_JOIN", "false")
+                .withEnv("QUORATE_SECURITY_ALLOW_OPEN", "true")
                 .withEnv("QUORATE_PEER_LISTEN", "0.0.0.0:" + PEER_PORT)
                 .withEnv("QUORATE_CLIENT_LISTEN", "0.0.0.0:" + port)
                 .withEnv("QUORATE_CLIENT_ADVERTISE", "127.0.0.1:" + port)

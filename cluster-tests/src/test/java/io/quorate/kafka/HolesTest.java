@@ -201,6 +201,7 @@ class HolesTest {
         List<String> settings = List.of(
                 "cluster.id=holes",
                 "node.id=1",
+                "node.join=false",
                 "cluster.nodes=1@127.0.0.1:" + ports.get(0),
                 "client.listen=127.0.0.1:" + ports.get(1),
                 "http.listen=127.0.0.1:" + ports.get(2),

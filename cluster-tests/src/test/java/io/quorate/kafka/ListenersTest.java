@@ -106,6 +106,7 @@ class ListenersTest {
                 "cluster.id=listeners",
                 "cluster.nodes=1@" + address(1, "peer") + ",2@" + address(2, "peer") + ",3@" + address(3, "peer"),
                 "node.id=" + node,
+                "node.join=false",
                 "node.zone=zone-" + node,
                 "raft.tick_ms=" + 50 * Integer.getInteger("live.patience", 1),
                 "data.dir=" + directory.resolve("node-" + node),

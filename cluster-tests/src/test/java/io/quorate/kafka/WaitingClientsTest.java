@@ -107,6 +107,7 @@ class WaitingClientsTest {
         List<String> settings = List.of(
                 "cluster.id=linked",
                 "node.id=1",
+                "node.join=false",
                 "cluster.nodes=1@127.0.0.1:" + ports.get(0),
                 "client.listen=127.0.0.1:" + ports.get(1),
                 "kafka.listen=" + kafkaAddress,

@@ -503,6 +503,42 @@ class ChartTest {
         assertTrue(Collections.disjoint(List.of("Job", "Secret"), texts(objects, "kind")), objects::toString);
     }
 
+    @ParameterizedTest(name = "node {0} with {1}")
+    @DisplayName("lets only the first nodes found the cluster, and only for a while")
+    @CsvSource(delimiter = '|', textBlock = """
+            3 | nodes=3                                                                | cluster server
+            4 | nodes=4,founders=3                                                     | server
+            1 | foundUntil=2020-01-01T00:00:00Z                                        | server
+            1 | gitOps=true,founders=3,adminSecret=mine                                | server
+            1 | gitOps=true,founders=3,adminSecret=mine,foundUntil=2200-01-01T00:00:00Z | cluster server
+            """)
+    void founding(int node, String values, String verbs, @TempDir Path directory) throws IOException {
+        for (var file :
+                render(values, "ConfigMap").get(0).getAsJsonObject("data").entrySet()) {
+            Files.writeString(directory.resolve(file.getKey()), file.getValue().getAsString());
+        }
+        String script = all(pod(values), "command")
+                .toList()
+                .get(0)
+                .getAsJsonArray()
+                .get(2)
+                .getAsString();
+        Files.writeString(directory.resolve("start"), script.replace("/etc/quorate/cluster", "."));
+        Files.writeString(directory.resolve("quorate"), "#!/bin/sh\necho $1 >>verbs\n");
+
+        Command.run("cd '" + directory + "' && chmod +x quorate && PATH=$PWD:$PATH ID=" + node + " sh -e start")
+                .succeeded();
+
+        assertEquals(verbs, String.join(" ", Files.readAllLines(directory.resolve("verbs"))));
+    }
+
+    @Test
+    @DisplayName("allows an open cluster only without TLS")
+    void open() {
+        assertTrue(texts(pod("tls.source=none"), "name").contains("QUORATE_SECURITY_ALLOW_OPEN"));
+        assertFalse(texts(pod("nodes=3"), "name").contains("QUORATE_SECURITY_ALLOW_OPEN"));
+    }
+
     @Test
     @DisplayName("works as a copy in another chart, takes the name that it is given there, and can be switched off")
     void parent(@TempDir Path directory) throws IOException {

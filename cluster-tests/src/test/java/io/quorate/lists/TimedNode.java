@@ -58,6 +58,7 @@ final class TimedNode implements AutoCloseable {
                 "cluster.id=lists",
                 "cluster.nodes=1@127.0.0.1:" + ports.get(2),
                 "node.id=1",
+                "node.join=false",
                 "data.dir=" + directory,
                 "client.listen=" + clientAddress,
                 "kafka.listen=" + kafkaAddress,

@@ -165,6 +165,7 @@ class BadInputLiveTest {
         Map<String, String> environment = new TreeMap<>();
         environment.put("QUORATE_CLUSTER_NODES", "1@127.0.0.1:" + freePorts.get(0));
         environment.put("QUORATE_NODE_ID", "1");
+        environment.put("QUORATE_NODE_JOIN", "false");
         environment.put("QUORATE_CLIENT_LISTEN", "127.0.0.1:" + freePorts.get(1));
         environment.put("QUORATE_DATA_DIR", data.toString());
         environment.put("QUORATE_CLUSTER_ID", "theirs");

@@ -48,6 +48,7 @@ class ClosedKafkaPortsTest {
         settings.add("cluster.id=some-ports");
         settings.add("cluster.nodes=1@" + address(0) + ",2@" + address(1) + ",3@" + address(2));
         settings.add("node.id=" + id);
+        settings.add("node.join=false");
         settings.add("data.dir=" + directory.resolve("node-" + id));
         settings.add("client.listen=" + address(2 + id));
         return QuorateServer.start(

@@ -92,6 +92,7 @@ class CloudsTest {
 
     private static QuorateServer start(String name, List<String> more) throws InterruptedException {
         List<String> keys = new ArrayList<>(azurite.settings("disaster"));
+        keys.add("node.join=false");
         keys.addAll(more);
         keys.addAll(List.of(
                 "cluster.id=shop",

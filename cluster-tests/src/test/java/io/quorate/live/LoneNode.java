@@ -38,7 +38,7 @@ final class LoneNode implements AutoCloseable {
         this.launcher = launcher;
         this.directory = directory;
         this.log = Files.createFile(file("node.log"));
-        set("cluster.id", "lone").set("node.id", "1").set("data.dir", file("data"));
+        set("cluster.id", "lone").set("node.id", "1").set("node.join", false).set("data.dir", file("data"));
         set("cluster.nodes", "1@" + freeAddress()).set("client.listen", freeAddress());
         set("log.segment_bytes", "1MiB").set("log.zero_ahead_bytes", "0");
         variable("HOME", Files.createDirectory(file("home"))).variable("TMPDIR", "");

@@ -66,6 +66,7 @@ final class Region implements AutoCloseable {
             settings.put("QUORATE_CLUSTER_ID", name);
             settings.put("QUORATE_CLUSTER_NODES", members);
             settings.put("QUORATE_NODE_ID", Integer.toString(id));
+            settings.put("QUORATE_NODE_JOIN", "false");
             settings.put("QUORATE_DATA_DIR", LiveCluster.dataOf(directory, id).toString());
             settings.put("QUORATE_CLIENT_LISTEN", clientAddresses.get(i));
             settings.put("QUORATE_KAFKA_LISTEN", kafka.get(i));

@@ -134,6 +134,8 @@ final class SecuredCluster implements AutoCloseable {
                 "QUORATE_KAFKA_LISTENERS",
                 (key, inner) -> inner.replace("127.0.0.1:9092", here("127.0.0.1:1909" + (node + 4))));
         settings.put("QUORATE_DATA_DIR", LiveCluster.dataOf(directory, node).toString());
+        // In a container, the entry point founds the cluster.
+        settings.put("QUORATE_NODE_JOIN", "false");
         // That is an argument of the image's build.
         settings.remove("QUORATE_CDS");
         return settings;

@@ -44,6 +44,7 @@ class SecurityGuideTest {
             quorate() { "$launcher" "$@"; }
             sudo() { if [ "$1" = -u ]; then shift 2; fi; "$@"; }
             systemctl() { :; }
+            ssh() { shift; "$@"; }
             """;
 
     private static final int DENIED = 7;
@@ -70,7 +71,7 @@ class SecurityGuideTest {
     @Test
     @DisplayName("refuses strangers, runs the examples for users, and gets a lost disk back")
     void walkThrough() throws IOException {
-        setUp(blocks("security.md", "three machines"));
+        setUp(blocks("operations.md", "three machines"));
         assertEquals(
                 DENIED,
                 attempt("QUORATE_CONTEXTS_FILE=none quorate topic list -b log-1.example:7400 --ca-file certs/ca.crt")
@@ -88,9 +89,9 @@ class SecurityGuideTest {
     }
 
     private void setUp(List<String> steps) throws IOException {
-        assertEquals(4, steps.size());
+        assertEquals(3, steps.size());
         run(steps.get(0));
-        String configuration = CodeBlock.of(GUIDES.resolve("security.md")).stream()
+        String configuration = CodeBlock.of(GUIDES.resolve("operations.md")).stream()
                 .filter(block -> block.language().equals("yaml"))
                 .findFirst()
                 .orElseThrow()
@@ -102,7 +103,7 @@ class SecurityGuideTest {
             run(on(node, steps.get(2)));
             start(node);
         }
-        awaitSuccess(steps.get(3));
+        awaitSuccess("quorate cluster status");
     }
 
     /** A new file system is not quite empty. */
@@ -140,7 +141,6 @@ class SecurityGuideTest {
                 .replace("id: 1", "id: " + node)
                 .replace("advertise: log-1", "advertise: log-" + node)
                 .replace("0.0.0.0", "log-" + node + ".example")
-                .replace("-o quorate ", "")
                 .replace("/etc/quorate", machine(node).resolve("etc").toString())
                 .replace("/var/lib/quorate", machine(node).resolve("data").toString());
     }

@@ -38,6 +38,7 @@ class SilentBucketTest {
                     List.of(
                             "cluster.id=silent",
                             "node.id=1",
+                            "node.join=false",
                             "cluster.nodes=1@" + LoneNode.freeAddress(),
                             "client.listen=" + LoneNode.freeAddress(),
                             "data.dir=" + directory.resolve("data"),

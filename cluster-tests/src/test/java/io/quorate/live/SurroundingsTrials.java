@@ -61,7 +61,7 @@ final class SurroundingsTrials {
 
     static String ownAddressComesLate(LoneNode node) throws IOException {
         LISTENERS.forEach(key -> listen(node, key, FOREIGN + ":" + LoneNode.freePort()));
-        inOwnNetwork(node).start().awaitLog("waits");
+        inOwnNetwork(node.set("security.allow_open", true)).start().awaitLog("waits");
         assertEquals(
                 "", LoopDisk.trouble("nsenter", "-n", "-t", node.pid(), "ip", "addr", "add", FOREIGN, "dev", "lo"));
         return node.awaitReady().log();

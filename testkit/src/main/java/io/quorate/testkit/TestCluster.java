@@ -301,6 +301,7 @@ public final class TestCluster implements AutoCloseable {
                 .map(each -> each.id() + "@" + each.peerAddress())
                 .collect(Collectors.joining(",", "cluster.nodes=", "")));
         settings.add("node.id=" + node.id());
+        settings.add("node.join=false");
         if (!config.zones.isEmpty()) {
             settings.add("node.zone=" + config.zones.get(node.id() - 1));
         }

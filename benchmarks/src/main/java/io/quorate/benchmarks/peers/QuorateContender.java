@@ -48,6 +48,7 @@ public record QuorateContender(Path launcher, int basePort, List<String> setting
                 "--set=cluster.id=comparison",
                 "--set=cluster.nodes=" + peers(),
                 "--set=node.id=" + node,
+                "--set=node.join=false",
                 "--set=client.listen=" + clientAddress(node),
                 "--set=data.dir=" + directory.resolve("data")));
         settings.stream()

@@ -147,9 +147,7 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
         List<Integer> nodes = restore.order().getNodeIdsList();
         return "start node " + nodes.get(0) + " with cluster.id "
                 + restore.order().getClusterId()
-                + (nodes.size() == 1 ? "" : ", and nodes " + nodes.subList(1, nodes.size()) + " on empty directories")
-                // So many empty founders would be enough to found a cluster of their own.
-                + (nodes.size() > 3 ? " with node.join: true" : "");
+                + (nodes.size() == 1 ? "" : ", and nodes " + nodes.subList(1, nodes.size()) + " on empty directories");
     }
 
     static Map<String, Object> json(RestoreOrder order) {

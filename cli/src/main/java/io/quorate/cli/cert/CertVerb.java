@@ -35,12 +35,12 @@ public final class CertVerb extends Verb {
 
     @Override
     public List<Verb> subverbs() {
-        return List.of(new Init(context), new Node(context), new Client(context));
+        return List.of(new ClusterFilesVerb(context), new Init(context), new Node(context), new Client(context));
     }
 
     @Override
     public Integer call() {
-        throw CliException.usage("cert needs one of init, node, client", "quorate cert --help");
+        throw CliException.usage("cert needs one of cluster, init, node, client", "quorate cert --help");
     }
 
     @Command(
@@ -122,8 +122,6 @@ public final class CertVerb extends Verb {
 
     @Command(name = "node", header = "Issue the certificate of a node: node-ID.crt and node-ID.key.")
     static final class Node extends Signing {
-        private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
-
         @Parameters(paramLabel = "ID", description = "Its node.id.")
         private int id;
 

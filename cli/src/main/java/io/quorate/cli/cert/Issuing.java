@@ -16,11 +16,14 @@ import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** A verb that creates one certificate with its key, and writes both files. */
+/** A verb that creates certificates with their keys, and writes their files. */
 abstract class Issuing extends Verb {
     static final String AUTHORITY = "ca";
     static final String CERTIFICATE = ".crt";
     static final String KEY = ".key";
+
+    /** Each node's certificate has these hosts too. */
+    static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
 
     @Option(names = "--dir", paramLabel = "DIR", description = "The authority's directory. Default: ${DEFAULT-VALUE}.")
     private Path directory = Path.of("certs");

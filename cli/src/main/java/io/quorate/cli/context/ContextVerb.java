@@ -39,7 +39,8 @@ public final class ContextVerb extends VerbGroup {
         return List.of(new AddVerb(context), new UseVerb(context), new ListVerb(context), new RemoveVerb(context));
     }
 
-    private static void announceCurrent(CliContext context, String name) {
+    /** Prints the name of the current context, and a note if something else overrides it. */
+    public static void announceCurrent(CliContext context, String name) {
         context.terminal().println("the current context is " + name);
         Bootstrap chosen = Bootstrap.resolve(null, null, context);
         if (!chosen.addresses().equals(Contexts.read(context).get(name).addresses())) {

@@ -102,6 +102,7 @@ record DevPlan(String clusterId, List<Member> members, Map<String, String> setti
         values.put("kafka.listen", kafkaAddress(member.id()));
         values.put("cluster.id", clusterId);
         values.put("node.id", String.valueOf(member.id()));
+        values.put("node.join", "false");
         values.put("client.listen", member.clientAddress());
         values.put("data.dir", home.resolve("node-" + member.id()).toString());
         StringBuilder yaml = new StringBuilder("# Written by quorate dev at every start.\n");

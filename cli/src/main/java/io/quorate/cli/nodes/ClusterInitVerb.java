@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
         name = "init",
         header = "Let a node found a new cluster with the others in its cluster.nodes.",
         description = {
-            "A node with node.join=true founds no cluster without this. Run it once on the machine of each of the first"
+            "A node founds no cluster without this. Run it once on the machine of each of the first"
                     + " nodes, as the node's user. The node may be running.",
             "It changes nothing on a node that belongs to a cluster. Do not run it for a node that is added, or that has"
                     + " lost its disk, and keep it out of start scripts: such a node could found a second cluster."

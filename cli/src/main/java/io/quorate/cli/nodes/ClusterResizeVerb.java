@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
         name = "resize",
         header = "Grow or shrink the cluster to a number of nodes, and rebalance it.",
         description = {
-            "New nodes get the next ids; start them with node.join=true. The nodes with the highest ids are removed.",
+            "New nodes get the next ids; start them on empty directories. The nodes with the highest ids are removed.",
             "It refuses to shrink a cluster that survives the loss of any one zone into one that does not.",
             "It waits until all is done. If it is interrupted, run it again."
         })

@@ -16,9 +16,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "add",
         header = "Let a new node join.",
-        description = {
-            "Start it with node.join=true on an empty directory. Its cluster.nodes names itself and some other nodes."
-        })
+        description = {"Start it on an empty directory. Its cluster.nodes names itself and some other nodes."})
 final class NodeAddVerb extends ClientVerb {
     private static final Pattern FORM = Pattern.compile("([1-9][0-9]{0,4})=(.+)");
 

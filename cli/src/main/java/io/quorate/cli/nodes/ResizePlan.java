@@ -152,8 +152,8 @@ record ResizePlan(List<Integer> staying, SortedMap<Integer, String> added, List<
         String name = "node " + node.getNodeId();
         if (node.getStanding() == NodeStanding.NODE_STANDING_ADDED) {
             // A second run keeps the address of the first, even if its --peer differs.
-            return Optional.of(name + " has not joined; start it at " + node.getPeerAddress()
-                    + " with node.join on an empty directory");
+            return Optional.of(
+                    name + " has not joined; start it at " + node.getPeerAddress() + " on an empty directory");
         }
         boolean takesPart = node.getState() == NodeState.NODE_STATE_UP
                 && node.getStanding() == NodeStanding.NODE_STANDING_ACTIVE

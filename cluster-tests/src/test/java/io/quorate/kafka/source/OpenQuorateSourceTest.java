@@ -78,6 +78,7 @@ class OpenQuorateSourceTest {
                     "cluster.id=old",
                     "cluster.nodes=" + peers,
                     "node.id=" + (node + 1),
+                    "node.join=false",
                     "client.listen=127.0.0.1:" + ports.get(nodes + node),
                     "data.dir=" + directory.resolve("node-" + node),
                     "log.zero_ahead_bytes=0"));

@@ -61,7 +61,7 @@ const add = () => actionButton({
   label: 'Add node',
   title: 'Add a node',
   icon: 'plus',
-  about: html`This allows a node to join. Then start it on an empty directory, with <code>node.join: true</code> and all nodes in
+  about: html`This allows a node to join. Then start it on an empty directory, with all nodes in
     <code>cluster.nodes</code>. Then rebalance.`,
   right: {operation: 'alter'},
   fields: [

@@ -60,9 +60,9 @@ public final class ConfigKeys {
     static final ConfigKey<Boolean> JOIN = withDefault(
             "node.join",
             bool(),
-            false,
-            "Set it on every node. On an empty directory the node then waits for `quorate cluster init`, or for the"
-                    + " cluster to let it in. Otherwise it founds a cluster with `cluster.nodes` if none of these has met it.");
+            true,
+            "On an empty directory the node waits for `quorate cluster init`, or for the cluster to let it in. With false, it"
+                    + " founds a cluster with `cluster.nodes` if none of these has met it. That suits only clusters for tests.");
 
     static final ConfigKey<HostPort> CLIENT_LISTEN = withDefault(
             "client.listen",
@@ -475,6 +475,14 @@ public final class ConfigKeys {
             "Proxies whose `X-Forwarded-For` names the client, for the limits on wrong passwords an"
                     + "d for the audit log. Default: none.");
 
+    /** Its section is new at level 5. Earlier releases ignore the variables of a section that they do not know. */
+    static final ConfigKey<Boolean> ALLOW_OPEN = withDefault(
+            "security.allow_open",
+            bool(),
+            false,
+            "Lets a node that listens beyond loopback work [without TLS or logins](../guides/security.md#an-open-cluster)."
+                    + " Anybody who reaches it can then read and delete everything.");
+
     static final ConfigKey<Boolean> FAULT_INJECTION = withDefault(
             "unsafe.fault_injection",
             bool(),
@@ -566,6 +574,7 @@ public final class ConfigKeys {
             COMMON_NAMES,
             ISSUER_ORIGINS,
             TRUSTED_PROXIES,
+            ALLOW_OPEN,
             FAULT_INJECTION);
 
     private ConfigKeys() {}

@@ -100,6 +100,11 @@ public record NodeConfig(
         return configuration.map(config -> config.get(ConfigKeys.QUEUE_ROWS)).orElse(RoomLedger.DEFAULT_CLUSTER_ROWS);
     }
 
+    /** Returns {@code security.allow_open}. */
+    public static boolean allowsOpen(Optional<EffectiveConfig> configuration) {
+        return configuration.map(config -> config.get(ConfigKeys.ALLOW_OPEN)).orElse(false);
+    }
+
     /** Returns {@code links.sources_dir}. */
     public static Optional<Path> linkSourcesDirectory(Optional<EffectiveConfig> configuration) {
         return configuration.flatMap(config -> config.find(ConfigKeys.LINK_SOURCES_DIR));

@@ -25,7 +25,7 @@ public final class ConfiguredFiles {
     /**
      * Returns the warnings that a node would give about these files.
      *
-     * @throws ConfigException if a node would not start with them
+     * @throws ConfigException if a node would not start with them, or for lack of them
      */
     public static List<String> check(NodeConfig config) {
         List<String> problems = new ArrayList<>();
@@ -34,6 +34,11 @@ public final class ConfiguredFiles {
             config.adminFile().ifPresent(file -> AdminFile.read(file, warnings::add));
         } catch (ConfigException unusable) {
             problems.addAll(unusable.problems());
+        }
+        try {
+            ServerOptions.of(config, _ -> {}).exposure().check();
+        } catch (ConfigException exposed) {
+            problems.addAll(exposed.problems());
         }
         NodeTls tls = NodeTls.OFF;
         try {

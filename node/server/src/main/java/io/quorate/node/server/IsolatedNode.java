@@ -63,6 +63,7 @@ public final class IsolatedNode implements AutoCloseable {
                                 // The registry stores an address, which nobody dials.
                                 "cluster.nodes=" + ID + "@127.0.0.1:1",
                                 "node.id=" + ID,
+                                "node.join=false",
                                 "data.dir=" + directory,
                                 "log.zero_ahead_bytes=0"))
                 .settings()

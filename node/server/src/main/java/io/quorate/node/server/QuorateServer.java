@@ -183,6 +183,7 @@ public final class QuorateServer implements AutoCloseable {
      * Opens the ports, recovers the node's data and joins the cluster. Returns when the node accepts requests. There
      * may be no leader yet; see {@link #awaitReady}.
      *
+     * @throws io.quorate.node.config.ConfigException if other machines could use the node without TLS or a login
      * @throws ServerStartException if an address cannot be listened on
      * @throws io.quorate.wire.tls.TlsFileException if a certificate or key is unusable
      * @throws io.quorate.logstore.StorageException if the data directory is in use, of another node, or unreadable
@@ -199,6 +200,7 @@ public final class QuorateServer implements AutoCloseable {
     /** Starts a server that has only these features. */
     public static QuorateServer start(
             ServerOptions options, UnaryOperator<NodeRuntime.Seams> wrap, List<Plugin> plugins) {
+        options.exposure().check();
         QuorateServer server = new QuorateServer(
                 options,
                 Plugins.calling(
@@ -410,6 +412,7 @@ public final class QuorateServer implements AutoCloseable {
                         PartitionLog::new,
                         UnaryOperator.identity())),
                 new SecuritySetup(firstAdministrator, entrances::view)
+                        .demandingLogins(options.mustBeSecured())
                         .withSecret(random::nextBytes)
                         .withIssuers(issuerCalls),
                 plugins);

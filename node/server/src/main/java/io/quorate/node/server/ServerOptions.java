@@ -8,12 +8,15 @@ import io.quorate.node.config.EffectiveConfig;
 import io.quorate.node.config.NodeConfig;
 import io.quorate.node.config.ThreadsConfig;
 import io.quorate.node.config.TlsConfig;
+import io.quorate.node.config.TlsMode;
 import io.quorate.node.protocol.http.exchange.HttpOptions;
+import io.quorate.node.server.surroundings.Exposure;
 import io.quorate.node.server.surroundings.ListenAddresses;
 import io.quorate.raft.log.NodeId;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.Security;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -156,9 +159,29 @@ public record ServerOptions(
 
     /** Whether other machines may be able to reach any of the ports. */
     boolean listensBeyondLoopback() {
-        return listeners().values().stream()
-                .anyMatch(address ->
-                        address.isUnresolved() || !address.getAddress().isLoopbackAddress());
+        return !keysBeyondLoopback().isEmpty();
+    }
+
+    /** Whether the node serves only with TLS and logins. */
+    boolean mustBeSecured() {
+        return listensBeyondLoopback() && !NodeConfig.allowsOpen(configuration);
+    }
+
+    Exposure exposure() {
+        return new Exposure(
+                mustBeSecured() ? keysBeyondLoopback() : List.of(),
+                tls.map(TlsConfig::mode).orElse(TlsMode.OFF),
+                adminFile.isPresent(),
+                dataDirectory);
+    }
+
+    /** The keys of the ports that other machines may be able to reach. */
+    private List<String> keysBeyondLoopback() {
+        return listeners().entrySet().stream()
+                .filter(port -> port.getValue().isUnresolved()
+                        || !port.getValue().getAddress().isLoopbackAddress())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** The addresses to listen on, by the keys that set them. */

@@ -67,6 +67,7 @@ class HttpApiTest {
         List<String> settings = List.of(
                 "cluster.id=http",
                 "node.id=1",
+                "node.join=false",
                 "cluster.nodes=1@127.0.0.1:" + ports.get(0),
                 "client.listen=127.0.0.1:" + ports.get(1),
                 "http.listen=" + shared,

@@ -34,7 +34,7 @@ import java.util.TreeMap;
  * it does not know.
  */
 public final class KnownPeersFile {
-    static final String NAME = "MEMBERS";
+    public static final String NAME = "MEMBERS";
     static final long MAGIC = 0x5152544D454D420AL;
     static final int HEADER_BYTES = CheckedFile.HEADER_BYTES;
     static final String SEEN = "SEEN";

@@ -190,9 +190,7 @@ final class OperatorChanges {
         propose(
                 new Change.AddNode(node.get(), add.peerAddress()),
                 "node " + add.nodeId()
-                        + (member.isPresent()
-                                ? " is a member already"
-                                : " may join; start it with node.join on an empty directory"),
+                        + (member.isPresent() ? " is a member already" : " may join; start it on an empty directory"),
                 request);
     }
 

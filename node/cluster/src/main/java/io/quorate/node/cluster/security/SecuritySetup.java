@@ -13,12 +13,14 @@ import java.util.function.Supplier;
  *
  * @param ports supplies the present state of the node's ports; called on the event loop
  * @param secret bytes that nobody can guess. They become the {@link AccessState#secret} if this node leads first
+ * @param demandsLogins whether the node refuses all clients while security is not on
  */
 public record SecuritySetup(
         Optional<FirstAdministrator> firstAdministrator,
         Supplier<ClusterView.PortsView> ports,
         Optional<Payload> secret,
-        IssuerCalls issuers) {
+        IssuerCalls issuers,
+        boolean demandsLogins) {
     public static final int SECRET_BYTES = 32;
 
     public static final SecuritySetup NONE =
@@ -26,17 +28,21 @@ public record SecuritySetup(
 
     /** For a node that proposes no secret. */
     public SecuritySetup(Optional<FirstAdministrator> firstAdministrator, Supplier<ClusterView.PortsView> ports) {
-        this(firstAdministrator, ports, Optional.empty(), IssuerCalls.NONE);
+        this(firstAdministrator, ports, Optional.empty(), IssuerCalls.NONE, false);
     }
 
     /** @param random fills an array with bytes that nobody can guess */
     public SecuritySetup withSecret(Consumer<byte[]> random) {
         byte[] bytes = new byte[SECRET_BYTES];
         random.accept(bytes);
-        return new SecuritySetup(firstAdministrator, ports, Optional.of(Payload.wrap(bytes)), issuers);
+        return new SecuritySetup(firstAdministrator, ports, Optional.of(Payload.wrap(bytes)), issuers, demandsLogins);
     }
 
     public SecuritySetup withIssuers(IssuerCalls calls) {
-        return new SecuritySetup(firstAdministrator, ports, secret, calls);
+        return new SecuritySetup(firstAdministrator, ports, secret, calls, demandsLogins);
+    }
+
+    public SecuritySetup demandingLogins(boolean demands) {
+        return new SecuritySetup(firstAdministrator, ports, secret, issuers, demands);
     }
 }

@@ -65,6 +65,7 @@ final class SecuredNode implements AutoCloseable {
         List<String> settings = new ArrayList<>(List.of(
                 "cluster.id=secure",
                 "node.id=1",
+                "node.join=false",
                 "cluster.nodes=1@127.0.0.1:7500",
                 "http.listen=127.0.0.1:7600",
                 "metrics.listen=127.0.0.1:7700",

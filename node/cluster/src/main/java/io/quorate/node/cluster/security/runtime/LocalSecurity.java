@@ -5,6 +5,7 @@ import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.SecurityMode;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.namespace.Holdings;
 import io.quorate.node.cluster.namespace.Limit;
@@ -124,11 +125,20 @@ public final class LocalSecurity implements Security {
         if (admitted == null) {
             answer.accept(
                     new Result.Refused<>(Certainty.NOT_ADMITTED.refusal(self).orElseThrow()));
+        } else if (setup.demandsLogins() && opens(change)) {
+            answer.accept(new Result.Refused<>(Refusal.of(
+                    Refusal.Reason.CHANGE_REFUSED,
+                    "security stays on, because node " + self.value() + " listens beyond loopback;"
+                            + " for an open cluster, first restart all nodes with security.allow_open: true")));
         } else if (loop.halted()) {
             answer.accept(new Result.Refused<>(PartitionRefusals.shuttingDown()));
         } else {
             loop.run(() -> admitted.change(change, result -> callOut(() -> answer.accept(result))));
         }
+    }
+
+    private static boolean opens(AccessChange change) {
+        return change.unwrapped() instanceof AccessChange.SetMode set && set.mode() != SecurityMode.ON;
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.security.runtime;
 
 import io.quorate.node.api.Result;
+import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.namespace.Holdings;
 import io.quorate.node.cluster.security.AccessChange;
@@ -30,6 +31,7 @@ public final class SecurityDuties implements NodeService {
     private final AccessLease lease;
     private final Founding founding;
     private final Runnable onChange;
+    private final boolean demandsLogins;
 
     /** Holds until the lease begins. */
     private final Certainty atStart;
@@ -48,6 +50,7 @@ public final class SecurityDuties implements NodeService {
         this.node = node;
         this.audit = audit;
         this.onChange = onChange;
+        demandsLogins = setup.demandsLogins();
         lease = new AccessLease(node.loop(), node.metadata().replica(), this::workSoon);
         founding =
                 new Founding(node.questions(), node.metadata(), setup, history == AccessHistory.FOUNDING, this::audit);
@@ -86,6 +89,12 @@ public final class SecurityDuties implements NodeService {
     }
 
     Certainty certainty() {
+        Certainty ofCopy = certaintyOfCopy();
+        boolean isKnown = ofCopy == Certainty.CURRENT || ofCopy == Certainty.STALE;
+        return isKnown && demandsLogins && state().mode() != SecurityMode.ON ? Certainty.OPEN : ofCopy;
+    }
+
+    private Certainty certaintyOfCopy() {
         if (!lease.hasBegun()) {
             return state().isInUse() ? Certainty.NOT_CONFIRMED : atStart;
         }
