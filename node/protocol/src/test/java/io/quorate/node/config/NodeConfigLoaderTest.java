@@ -85,7 +85,7 @@ class NodeConfigLoaderTest {
                         NodeSettings.cacheBytesOf(NodeSettings.DEFAULT_MAX_TAIL_BYTES),
                         NodeSettings.DEFAULT_MAX_EVENT_BYTES,
                         ScrubSettings.DEFAULT,
-                        false,
+                        true,
                         FileRoom.UNLIMITED,
                         KafkaAddresses.NONE,
                         "",
