@@ -14,7 +14,7 @@ export async function fixture(cluster, trial, settings = {}) {
   const [kind = ''] = /(?<=%)-compact(ed)?/.exec(trial) ?? [];
   const topic = name + kind;
   const special = {
-    '-compact': {'cleanup.policy': 'compact', 'retention.ms': '1'},
+    '-compact': {'cleanup.policy': 'compact', compaction: 'off', 'retention.ms': '1'},
     '-compacted': {'cleanup.policy': 'compact', compaction: 'on', 'min.compaction.lag.ms': '30d'},
   };
   await cluster.call('POST /v1/topics', {topic, partitions: 1, settings: special[kind] ?? settings});

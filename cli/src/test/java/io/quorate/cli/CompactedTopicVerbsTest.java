@@ -74,7 +74,7 @@ class CompactedTopicVerbsTest {
     @Test
     @DisplayName("is told its size and the command while compaction is off, and no exit code changes")
     void off() {
-        run("", "topic create kept --set cleanup.policy=compact");
+        run("", "topic create kept --set cleanup.policy=compact --set compaction=off");
         run(("a:" + "x".repeat(1024) + "\n").repeat(100), "append kept -k : --compression none");
         String advice = " asks for compaction, but has it off.*\\s.*topic alter kept --set compaction=on";
 
@@ -128,7 +128,7 @@ class CompactedTopicVerbsTest {
 
     @ParameterizedTest(name = "{1}, then {2}")
     @CsvSource(delimiter = '|', textBlock = """
-            ends   | --retention 20s | --set cleanup.policy=compact --set compaction=on | retention.ms deletes nothing.*compact,delete
+            ends   | --retention 20s | --set cleanup.policy=compact | retention.ms deletes nothing.*compact,delete
             age    | --compact       | --retention 5s                | retention.ms deletes nothing.*compact,delete
             size   | --compact       | --retention-bytes 1GiB        | retention.bytes deletes nothing.*compact,delete
             policy | --retention 20s | --set compaction=on           | does nothing while cleanup.policy lacks compact
@@ -148,7 +148,7 @@ class CompactedTopicVerbsTest {
 
     @ParameterizedTest(name = "{1}")
     @CsvSource(delimiter = '|', textBlock = """
-            new-age    | --set cleanup.policy=compact --set compaction=on --retention 5s | warning: retention.ms deletes nothing.*
+            new-age    | --set cleanup.policy=compact --retention 5s | warning: retention.ms deletes nothing.*
             new-policy | --set compaction=on      | warning: compaction=on does nothing.*
             new-lags   | --compact --set max.compaction.lag.ms=1h --set min.compaction.lag.ms=2h | warning: .*erases no value within 1h.*
             new-both   | --compact --retention 5s | ''

@@ -45,7 +45,7 @@ class GetVerbTest {
         server = OneNode.start(directory);
         run("topic create prices --compact --partitions 3");
         run("topic create plain");
-        run("topic create off --retention 1d --set cleanup.policy=compact,delete");
+        run("topic create off --retention 1d --set cleanup.policy=compact,delete --set compaction=off");
         cli().withInput("tea:1\nhex:2\ntea:3\n").run("append", "prices", "-k", ":");
         try (QuorateClient client = QuorateClient.connect("quorate://" + server.clientAddress());
                 Producer producer = client.producer("prices", ProducerConfig.DEFAULT)) {
@@ -133,7 +133,7 @@ class GetVerbTest {
             cli().withInput("in " + partition + "\n").run("append", topic + "/" + partition, "--key", "ann");
             assertEquals("in " + partition + "\n", run("get " + topic + " ann").out());
         }
-        run("topic alter " + topic + " --partitions 4 --yes");
+        run("topic alter " + topic + " --partitions 4 --set keys.may.move=true --yes");
         Ran found = run("get " + topic + " ann");
         assertEquals(partitions.isEmpty() ? 4 : 0, found.exitCode(), found::err);
         assertEquals(partitions.length() > 1, found.err().contains("older value"), found::err);

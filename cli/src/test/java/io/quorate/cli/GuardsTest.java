@@ -302,7 +302,7 @@ class GuardsTest {
         String topic = name + kind;
         Map<String, String> settings =
                 switch (kind) {
-                    case "-compact" -> Map.of("cleanup.policy", "compact", "retention.ms", "1");
+                    case "-compact" -> Map.of("cleanup.policy", "compact", "compaction", "off", "retention.ms", "1");
                     case "-compacted" ->
                         Map.of("cleanup.policy", "compact", "compaction", "on", "min.compaction.lag.ms", "30d");
                     default -> Map.of();

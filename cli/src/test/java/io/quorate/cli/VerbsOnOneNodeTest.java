@@ -134,9 +134,18 @@ class VerbsOnOneNodeTest {
     }
 
     @Test
-    @DisplayName("say which settings have no effect, and that a compact topic keeps every record")
+    @DisplayName("say which settings have no effect, and that a topic with compaction off keeps every record")
     void settingsWithoutEffect() {
-        cli().run("topic", "create", "kept", "--set", "cleanup.policy=compact", "--set", "segment.ms=5");
+        cli().run(
+                        "topic",
+                        "create",
+                        "kept",
+                        "--set",
+                        "cleanup.policy=compact",
+                        "--set",
+                        "compaction=off",
+                        "--set",
+                        "segment.ms=5");
         Ran altered = cli().run("topic", "alter", "kept", "--retention", "1s");
 
         assertTrue(altered.out().contains("kept for ever"), altered.out() + altered.err());

@@ -34,6 +34,9 @@ import org.junit.jupiter.api.Test;
 @Tag("kafka")
 @DisplayName("A Kafka client that administers topics in a closed cluster")
 class ConfigRightsTest {
+    private static final Map<String, String> NOT_COMPACTED_YET =
+            Map.of("cleanup.policy", "compact", "compaction", "off");
+
     private static SecuredKafka kafka;
 
     @BeforeAll
@@ -56,10 +59,7 @@ class ConfigRightsTest {
     @Test
     @DisplayName("needs the right to delete for each way from compact to delete, and only its real changes are audited")
     void startsDeleting() throws Exception {
-        kafka.cluster
-                .client()
-                .admin()
-                .createTopic("state", 1, 1, TopicOptions.NONE.withSetting("cleanup.policy", "compact"));
+        kafka.cluster.client().admin().createTopic("state", 1, 1, TopicOptions.NONE.withSettings(NOT_COMPACTED_YET));
         kafka.security.createUser(NewUser.named("tuner"));
         kafka.security.addRules(List.of(Rule.allow("tuner", Operation.ALTER_CONFIGS, Resource.topic("state"))));
 
@@ -93,7 +93,7 @@ class ConfigRightsTest {
         }
 
         assertEquals(
-                Map.of("cleanup.policy", "compact", "segment.ms", "1"),
+                Map.of("cleanup.policy", "compact", "compaction", "off", "segment.ms", "1"),
                 kafka.cluster.client().admin().describeTopic("state").settings());
         kafka.awaitAudit("tuner", "AlterTopic", "segment.ms");
         assertEquals(List.of(), kafka.audited("flush.ms"));
@@ -104,7 +104,7 @@ class ConfigRightsTest {
             "needs the right to delete for the lags and the tombstones' retention only once the topic is compacted")
     void lagsOfCompaction() throws Exception {
         var operator = kafka.cluster.client().admin();
-        operator.createTopic("lags", 1, 1, TopicOptions.NONE.withSetting("cleanup.policy", "compact"));
+        operator.createTopic("lags", 1, 1, TopicOptions.NONE.withSettings(NOT_COMPACTED_YET));
         kafka.security.createUser(NewUser.named("lagger"));
         kafka.security.addRules(List.of(Rule.allow("lagger", Operation.ALTER_CONFIGS, Resource.topic("lags"))));
         List<String> names = List.of("min.compaction.lag.ms", "max.compaction.lag.ms", "delete.retention.ms");

@@ -155,7 +155,7 @@ class ValuesTest {
         write("growing", LogRecord.of(key, bytes("before")));
         Values values = client.values("growing");
 
-        client.admin().alterTopic("growing", 2, TopicOptions.NONE);
+        client.admin().alterTopic("growing", 2, TopicOptions.NONE.withSetting("keys.may.move", "true"));
         client.admin().tail("growing", 1);
         for (TestNode node : cluster.nodes()) {
             GetValueResponse moved = askAt(node, "growing", key);

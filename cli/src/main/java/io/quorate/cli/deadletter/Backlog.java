@@ -105,7 +105,7 @@ public record Backlog(String topic, List<GroupPosition> positions) {
             throw CliException.precondition(
                     "UNKNOWN_PROGRESS",
                     "'" + topic + "' has letters from before " + recent + ", and nothing says whether they were sent"
-                            + " back: the group that notes this expires after 7 days without use",
+                            + " back: the group that notes this may have been deleted after 7 days without use",
                     reset(topic, "--to start") + " lets the next run send all; --to TIME only the later ones");
         }
     }

@@ -124,7 +124,7 @@ final class AlterVerb extends ClientVerb {
         List<String> sentences = new ArrayList<>(work.addTo(price.ofSettings(settings.options(), this::sizes), name));
         price.ofQueues(settings.options()).ifPresent(sentences::add);
         price.ofCompaction(settings.options()).ifPresent(sentences::add);
-        price.ofPartitions(partitions).ifPresent(sentences::add);
+        price.ofPartitions(partitions, settings.options()).ifPresent(sentences::add);
         if (replicas != null) {
             price.ofReplicas(replicas).ifPresent(sentences::add);
         }

@@ -75,10 +75,11 @@ final class TopicPrice {
                         + count(records(tail) - deleted, "record") + holes());
     }
 
-    /** Empty unless a compacted topic that may have records gets more partitions. */
-    Optional<String> ofPartitions(int wanted) {
+    /** Empty unless a compacted topic that may have records gets more partitions. Unless its keys may move, the cluster refuses. */
+    Optional<String> ofPartitions(int wanted, TopicOptions change) {
         if (wanted <= topic.partitions().size()
                 || !present().isCompacted()
+                || !changed(present(), change).get(TopicSetting.KEYS_MAY_MOVE)
                 || ofDeletion().isEmpty()) {
             return Optional.empty();
         }
@@ -273,7 +274,7 @@ final class TopicPrice {
     private static TopicSettings changed(TopicSettings present, TopicOptions change) {
         // The cluster refuses an invalid value, and then changes nothing.
         return TopicSettings.Change.NONE.with(texts(change)) instanceof Result.Ok<TopicSettings.Change> valid
-                ? valid.value().applyTo(present)
+                ? valid.value().withCompaction(present).applyTo(present)
                 : present;
     }
 

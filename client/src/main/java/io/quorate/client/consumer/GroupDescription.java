@@ -12,7 +12,7 @@ import java.util.OptionalLong;
  *
  * @param members    sorted by id
  * @param positions  in all partitions of the group's topics, sorted by partition
- * @param expireTime the time from which the group may expire; empty while it has members
+ * @param expireTime the time from which the group may expire; empty while it has members, or if no expiry applies
  * @param time       the cluster's time of this description
  * @param trouble    why some partitions cannot get an owner, and the cure
  */

@@ -132,6 +132,7 @@ final class BrokerSettings implements Story {
                         d -> d.isErrorOf("IncrementalAlterConfigs")
                                 && d.key().startsWith("4 ")
                                 && d.is("INVALID_REQUEST", "INVALID_CONFIG")),
+                Accepted.answer("offsets expire", d -> d.key().equals("offsets.retention.minutes") && d.is(10_080, -1)),
                 Accepted.answer(
                         "a transaction's timeout",
                         d -> d.key().equals("transaction.max.timeout.ms") && d.is(900_000, 86_400_000)),

@@ -67,7 +67,7 @@ final class Settings {
     }
 
     static String ofCluster() {
-        ClusterSettings unset = new ClusterSettings(Map.of(), USUAL_REPLICATION_FACTOR, false);
+        ClusterSettings unset = new ClusterSettings(Map.of(), USUAL_REPLICATION_FACTOR, true);
         return Markdown.table(
                 List.of("name", "default", "values", "meaning"),
                 ClusterSettings.ALL.stream()

@@ -25,7 +25,10 @@ export function lagsOf(settings) {
 
 /** The next lags if compaction starts, or removes records earlier. @param {Record<string, string>} present @param {[string, string][]} given */
 export function stricterCompaction(present, given) {
-  const [before, after] = [lagsOf(present), lagsOf({...present, ...Object.fromEntries(given)})];
+  const next = {...present, ...Object.fromEntries(given)};
+  // The node switches compaction on for a topic that gets the policy.
+  const starts = !present['cleanup.policy']?.includes('compact') && !present.compaction && !next.compaction;
+  const [before, after] = [lagsOf(present), lagsOf(starts ? {...next, compaction: 'on'} : next)];
   return after && (!before || after.minLag < before.minLag || after.maxLag < before.maxLag || after.tombstones < before.tombstones) ? after : undefined;
 }
 

@@ -218,7 +218,7 @@ function alter(described) {
     label: 'Change',
     title: `Change ${topic}`,
     right: {operation: 'alter', topic},
-    rightFor: value => (givenSettings(value, present).some(([name]) => /^(retention\.|cleanup\.|compaction$)/.test(name) || (LAGS.test(name) && lagsOf(present)))
+    rightFor: value => (givenSettings(value, present).some(([name]) => /^(retention\.|cleanup\.|compaction$|keys\.may\.move$)/.test(name) || (LAGS.test(name) && lagsOf(present)))
       ? {operation: 'delete', topic} : undefined),
     fields: [
       {name: 'partitions', label: 'Partitions', value: String(partitions.length), required: true, pattern: '\\d+', hint: 'The number can only grow.', warn: moves, half: true},

@@ -9,12 +9,10 @@ import io.quorate.node.api.SettingType;
 import io.quorate.node.api.TransactionSettings;
 import io.quorate.node.cluster.setup.NodeSettings;
 import io.quorate.node.door.login.Origin;
-import io.quorate.node.groups.coordinator.GroupSettings;
 import io.quorate.node.protocol.port.Protocol;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -52,13 +50,6 @@ final class NodeConfigs {
                                 : new Layer(node.zone(), Source.NODE_CONFIGURATION),
                         SettingType.Kind.STRING,
                         "The node's `node.zone`."),
-                fixed(
-                        "offsets.retention.minutes",
-                        new Layer(
-                                String.valueOf(TimeUnit.MILLISECONDS.toMinutes(GroupSettings.DEFAULT.expiryMillis())),
-                                Source.DEFAULT),
-                        SettingType.Kind.INT,
-                        "How long a group without members keeps its offsets."),
                 fixed(
                         "transaction.max.timeout.ms",
                         new Layer(String.valueOf(TransactionSettings.MAX_TIMEOUT_MILLIS), Source.DEFAULT),

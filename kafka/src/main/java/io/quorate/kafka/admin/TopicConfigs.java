@@ -48,7 +48,11 @@ public final class TopicConfigs {
 
     /** Kafka's clients do not see these. A tool that copies a topic to Kafka would fail at their names. */
     private static final List<TopicSetting<?>> OWN = List.of(
-            TopicSetting.LEADER_ZONE, TopicSetting.COMPACTION, TopicSetting.TIERING, TopicSetting.RETENTION_QUEUES);
+            TopicSetting.KEYS_MAY_MOVE,
+            TopicSetting.LEADER_ZONE,
+            TopicSetting.COMPACTION,
+            TopicSetting.TIERING,
+            TopicSetting.RETENTION_QUEUES);
 
     /** By Kafka's name. */
     private static final SortedMap<String, TopicSetting<?>> ROWS = new TreeMap<>(TopicSetting.all());
@@ -80,7 +84,7 @@ public final class TopicConfigs {
         return new Result.Ok<>(new TopicSettings.Change(values));
     }
 
-    /** Adds what a Kafka client cannot name to its change. */
+    /** Adds what a Kafka client cannot name to its change. A metadata leader of an older release would not add it. */
     public static TopicSettings.Change completed(Topology topology, TopicSettings before, TopicSettings.Change change) {
         return topology.settings()
                 .withCompaction(

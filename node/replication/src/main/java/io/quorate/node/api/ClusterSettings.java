@@ -5,19 +5,21 @@ import io.quorate.node.text.Suggestion;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that hold for the whole cluster. They decide how topics are created, and have the names of
- * Kafka's broker settings. The registry keeps them as text.
+ * The settings that hold for the whole cluster. They decide how topics are created and when groups expire, and have
+ * the names of Kafka's broker settings. The registry keeps them as text.
  *
  * @param given the values that were set
  * @param fittingReplicationFactor the default for the cluster's present number of nodes
- * @param isOlderThanCompaction whether the cluster has run at a feature level without compaction
+ * @param canCompact false while a node runs a release without compaction
  */
-public record ClusterSettings(Map<String, String> given, int fittingReplicationFactor, boolean isOlderThanCompaction) {
+public record ClusterSettings(Map<String, String> given, int fittingReplicationFactor, boolean canCompact) {
     public record Row(String name, SettingType<?> type, String description) {}
 
     public static final Row AUTO_CREATE = new Row(
@@ -38,8 +40,12 @@ public record ClusterSettings(Map<String, String> given, int fittingReplicationF
     public static final Row LOG_CLEANER = new Row(
             "log.cleaner.enable",
             SettingType.flag(),
-            "Whether a topic gets `compaction=on` when a Kafka client gives it the policy `compact`. Other topics stay"
-                    + " as they are. The default is false in a cluster that was upgraded from feature level 1 or 2.");
+            "Whether a topic gets `compaction=on` when it is given the policy `compact`. Other topics stay as they are.");
+
+    public static final Row OFFSETS_RETENTION = new Row(
+            "offsets.retention.minutes",
+            SettingType.orNoLimit(SettingType.number(1, Integer.MAX_VALUE)),
+            "A consumer group without members is deleted with its offsets after this time without use. -1: never.");
 
     // These two refuse 0, which keeps everything in Quorate and nothing in Kafka.
     public static final Row RETENTION_BYTES = new Row(
@@ -51,8 +57,8 @@ public record ClusterSettings(Map<String, String> given, int fittingReplicationF
             SettingType.orNoLimit(SettingType.millisFrom(1)),
             "The `retention.ms` that a new topic inherits. -1: no limit.");
 
-    public static final List<Row> ALL =
-            List.of(AUTO_CREATE, REPLICATION_FACTOR, LOG_CLEANER, RETENTION_BYTES, RETENTION_MS, PARTITIONS);
+    public static final List<Row> ALL = List.of(
+            AUTO_CREATE, REPLICATION_FACTOR, LOG_CLEANER, RETENTION_BYTES, RETENTION_MS, PARTITIONS, OFFSETS_RETENTION);
 
     /** Returns the settings of a new topic. It inherits each limit of the retention that its creator does not name. */
     public TopicSettings ofNewTopic(TopicSettings.Change asked) {
@@ -66,16 +72,15 @@ public record ClusterSettings(Map<String, String> given, int fittingReplicationF
         return settings;
     }
 
-    /**
-     * Completes a change by a Kafka client, which cannot name {@code compaction}. A topic that had the policy before
-     * stays as it is, and so does a value that an operator has chosen.
-     */
+    /** Returns {@link TopicSettings.Change#withCompaction}, unless the cluster cannot or must not compact. */
     public TopicSettings.Change withCompaction(TopicSettings before, TopicSettings.Change change) {
-        boolean starts = Boolean.parseBoolean(text(LOG_CLEANER))
-                && !before.asksForCompaction()
-                && !before.given().containsKey(TopicSetting.COMPACTION.name())
-                && change.applyTo(before).asksForCompaction();
-        return starts ? change.with(TopicSetting.COMPACTION, "on") : change;
+        return canCompact && Boolean.parseBoolean(text(LOG_CLEANER)) ? change.withCompaction(before) : change;
+    }
+
+    /** Returns how long a group without members keeps its offsets after its last use; empty for no limit. */
+    public OptionalLong groupExpiryMillis() {
+        long minutes = Long.parseLong(text(OFFSETS_RETENTION));
+        return minutes < 0 ? OptionalLong.empty() : OptionalLong.of(TimeUnit.MINUTES.toMillis(minutes));
     }
 
     public boolean createsTopicsAutomatically() {
@@ -96,14 +101,11 @@ public record ClusterSettings(Map<String, String> given, int fittingReplicationF
     }
 
     public String defaultOf(Row row) {
-        if (row.equals(AUTO_CREATE)) {
+        if (row.equals(AUTO_CREATE) || row.equals(LOG_CLEANER)) {
             return "true";
         }
-        if (row.equals(RETENTION_BYTES) || row.equals(RETENTION_MS)) {
+        if (row.equals(RETENTION_BYTES) || row.equals(RETENTION_MS) || row.equals(OFFSETS_RETENTION)) {
             return TopicSettings.NO_LIMIT;
-        }
-        if (row.equals(LOG_CLEANER)) {
-            return String.valueOf(!isOlderThanCompaction);
         }
         return row.equals(PARTITIONS) ? "1" : String.valueOf(fittingReplicationFactor);
     }

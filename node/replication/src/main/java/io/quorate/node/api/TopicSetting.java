@@ -89,12 +89,11 @@ public record TopicSetting<T>(
             "delete",
             Right.DELETE,
             Feature.TOPIC_SETTINGS,
-            "With `delete`, retention applies. With `compact`, only the last record of each key is kept, once"
-                    + " `compaction` is `on`. Kafka's clients switch that on by `log.cleaner.enable`.");
+            "With `delete`, retention applies. With `compact`, only the last record of each key is kept.");
 
     /**
-     * Releases without compaction stored the policy {@code compact}, and promised to keep every record. So the policy
-     * alone must never start it.
+     * Earlier releases stored the policy {@code compact}, and kept every record. So a stored policy alone must never
+     * start compaction. A change that brings the policy also sets this row.
      */
     public static final TopicSetting<String> COMPACTION = row(
             "compaction",
@@ -102,7 +101,17 @@ public record TopicSetting<T>(
             "off",
             Right.DELETE,
             Feature.COMPACTION,
-            "Whether a topic whose `cleanup.policy` has `compact` is compacted. Kafka's clients do not see it.");
+            "Becomes `on` when a topic gets the policy `compact`; `off` pauses compaction. Kafka's clients do not see it.");
+
+    /** Needs the right to delete, because a look-up in the key's new partition no longer finds its value. */
+    public static final TopicSetting<Boolean> KEYS_MAY_MOVE = row(
+            "keys.may.move",
+            flag(),
+            false,
+            Right.DELETE,
+            Feature.MOVING_KEYS,
+            "Whether a topic with the policy `compact` may get more partitions although it has records. Its keys then"
+                    + " leave old values behind, and a deleted key can come back. Kafka's clients do not see it.");
 
     public static final TopicSetting<Long> MIN_COMPACTION_LAG_MS = ofCompaction(
             "min.compaction.lag.ms",

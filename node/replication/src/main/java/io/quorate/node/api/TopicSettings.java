@@ -169,6 +169,7 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
     public boolean uses(TopicSetting<?> setting) {
         if (setting.feature() == Feature.DECLARED_TOPICS
                 || setting.equals(TopicSetting.RETENTION_QUEUES)
+                || setting.equals(TopicSetting.KEYS_MAY_MOVE)
                 || setting.equals(TopicSetting.TAKES_DEAD_LETTERS)) {
             return given.containsKey(setting.name());
         }
@@ -325,6 +326,18 @@ public record TopicSettings(Map<String, String> given, Map<String, String> resol
                     .map(text -> text.isEmpty()
                             ? setting.orElse()
                             : setting.type().read().apply(text));
+        }
+
+        /**
+         * Adds {@code compaction=on} if this change brings the policy {@code compact}. A topic that had the policy before
+         * stays as it is, and so does a value that an operator has chosen.
+         */
+        public Change withCompaction(TopicSettings before) {
+            boolean starts = !before.asksForCompaction()
+                    && applyTo(before).asksForCompaction()
+                    && !before.given.containsKey(TopicSetting.COMPACTION.name())
+                    && values.getOrDefault(TopicSetting.COMPACTION.name(), "").isEmpty();
+            return starts ? with(TopicSetting.COMPACTION, "on") : this;
         }
 
         /** Adds {@code tiering=on} if this change switches remote storage on. Sending a stored value again starts nothing. */

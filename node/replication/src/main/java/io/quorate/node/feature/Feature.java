@@ -210,6 +210,15 @@ public enum Feature {
     /** A restore pauses links, and the registry has a command that ends the pause. */
     PAUSED_LINKS(5),
 
+    /** The cluster has a setting for the expiry of consumer groups. Older releases let each group expire after a week. */
+    GROUP_EXPIRY(5),
+
+    /** A partition's state has the times of its idempotency keys. */
+    DATED_KEYS(5),
+
+    /** A topic says whether it may grow although it is compacted. */
+    MOVING_KEYS(5),
+
     /** The registry remembers when users were deleted, so that their earlier certificates stay invalid. */
     DELETED_USERS(5);
 

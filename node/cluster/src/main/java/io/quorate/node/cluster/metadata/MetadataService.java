@@ -143,7 +143,7 @@ public final class MetadataService implements ReplicaListener {
         return new ClusterSettings(
                 machine.settings(),
                 MetadataLimits.defaultReplicationFactor(reconciler.holders().size()),
-                machine.isOlderThanCompaction());
+                machine.mayCompact());
     }
 
     public Replica replica() {

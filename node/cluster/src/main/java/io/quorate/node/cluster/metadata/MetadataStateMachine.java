@@ -100,8 +100,8 @@ public final class MetadataStateMachine implements StateMachine {
     }
 
     /** A cluster at level 0 counts as new: it gets its first level a moment after it is ready. */
-    boolean isOlderThanCompaction() {
-        return featureLevel.value() > 0 && !featureLevel.beganWithCompaction();
+    boolean mayCompact() {
+        return featureLevel.value() == 0 || features().isOn(Feature.COMPACTION);
     }
 
     boolean beganWithCompaction() {

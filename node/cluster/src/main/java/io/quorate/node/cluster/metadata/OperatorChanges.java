@@ -395,6 +395,9 @@ final class OperatorChanges {
                                 || values.containsKey(ClusterSettings.RETENTION_BYTES.name())
                         ? features.whyNotOn(Feature.DECLARED_TOPICS, "defaults for retention")
                         : Optional.empty())
+                .or(() -> values.containsKey(ClusterSettings.OFFSETS_RETENTION.name())
+                        ? features.whyNotOn(Feature.GROUP_EXPIRY, "settings for the expiry of groups")
+                        : Optional.empty())
                 .or(() -> copies.isEmpty()
                         ? Optional.empty()
                         : EnoughNodes.forRequest(

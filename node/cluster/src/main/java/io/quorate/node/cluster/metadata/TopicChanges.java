@@ -18,6 +18,7 @@ import io.quorate.node.feature.Feature;
 import io.quorate.node.feature.Features;
 import io.quorate.node.replication.disk.DiskSpace;
 import io.quorate.node.replication.partition.PartitionRefusals;
+import io.quorate.node.text.ShellWords;
 import io.quorate.raft.log.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -49,6 +50,14 @@ public final class TopicChanges {
     private final BiConsumer<Consumer<Refusal>, Runnable> whenUpToDate;
     private final ClusterReconciler.Proposer proposer;
 
+    /** Empty for a link, whose topics have the partitions of their sources. */
+    private Optional<RecordCheck> records = Optional.of((topic, answer) -> answer.accept(new Result.Ok<>(true)));
+
+    /** Asks the leaders of a topic's partitions whether one of them has a record. */
+    public interface RecordCheck {
+        void ask(TopicState topic, Consumer<Result<Boolean>> answer);
+    }
+
     /** @param whenUpToDate runs a change once the registry has every acknowledged one, or refuses it */
     TopicChanges(
             MetadataStateMachine registry,
@@ -75,7 +84,7 @@ public final class TopicChanges {
 
     /** The same requests, made by the link that copies this topic. Only for its creation and its alterations. */
     public TopicChanges byLink(TopicOfLink linked) {
-        return new TopicChanges(
+        TopicChanges ofLink = new TopicChanges(
                 registry,
                 reconciler,
                 features,
@@ -86,6 +95,13 @@ public final class TopicChanges {
                 whyNotLeading,
                 whenUpToDate,
                 (change, answer) -> proposer.accept(new Change.LinkTopic(linked, change), answer));
+        ofLink.records = Optional.empty();
+        return ofLink;
+    }
+
+    /** Without this, each topic counts as one with records. */
+    public void findRecordsWith(RecordCheck check) {
+        records = Optional.of(check);
     }
 
     /** See {@link io.quorate.node.api.NodeApi#createTopic}. */
@@ -325,11 +341,62 @@ public final class TopicChanges {
         if (refusal.isPresent()) {
             answer.accept(new Outcome.Refused(refusal.get()));
         } else {
+            Consumer<Refusal> refuse = why -> answer.accept(new Outcome.Refused(why));
             whenUpToDate.accept(
-                    why -> answer.accept(new Outcome.Refused(why)),
-                    () -> alterKnownTopic(
-                            topic, groupId, settings, partitions, replicationFactor, assignments, answer));
+                    refuse,
+                    () -> unlessKeysMove(
+                            topic,
+                            settings,
+                            partitions,
+                            refuse,
+                            () -> alterKnownTopic(
+                                    topic, groupId, settings, partitions, replicationFactor, assignments, answer)));
         }
+    }
+
+    /**
+     * Each partition is compacted by itself. So the old value of a key that has moved outlives the tombstone in its new
+     * partition, and the key comes back. That holds whether the growth or the policy comes first.
+     */
+    private void unlessKeysMove(
+            String name, TopicSettings.Change change, int partitions, Consumer<Refusal> refuse, Runnable then) {
+        Optional<TopicState> exposed = registry.topic(name).filter(topic -> {
+            TopicSettings after = change.applyTo(topic.settings());
+            boolean compactsGrown = !topic.settings().asksForCompaction()
+                    && !topic.earlierPartitionCounts().isEmpty();
+            return after.asksForCompaction()
+                    && !after.get(TopicSetting.KEYS_MAY_MOVE)
+                    && (partitions > topic.partitions().size() || compactsGrown);
+        });
+        if (exposed.isEmpty() || records.isEmpty()) {
+            then.run();
+            return;
+        }
+        records.get()
+                .ask(
+                        exposed.get(),
+                        found -> found.ifOkOrElse(
+                                hasRecords -> {
+                                    if (hasRecords) {
+                                        refuse.accept(keysWouldMove(name));
+                                    } else {
+                                        whyNotLeading
+                                                .get()
+                                                .ifPresentOrElse(refuse, () -> whenUpToDate.accept(refuse, then));
+                                    }
+                                },
+                                refuse));
+    }
+
+    private static Refusal keysWouldMove(String topic) {
+        return Refusal.of(
+                        Reason.CHANGE_REFUSED,
+                        "topic \"" + topic
+                                + "\" has records, and would be both compacted and grown: a key that moves to"
+                                + " another partition leaves its old value behind, and comes back after its deletion;"
+                                + " copy the records into a new topic, or accept that with quorate topic alter "
+                                + ShellWords.name(topic, "--set " + TopicSetting.KEYS_MAY_MOVE.name() + "=true"))
+                .with("topic", topic);
     }
 
     private void alterKnownTopic(
@@ -430,8 +497,13 @@ public final class TopicChanges {
                         : EnoughNodes.forRequest(copies, reconciler.holders().size()));
     }
 
-    /** Without an archive, {@code remote.storage.enable} is only stored. Released programs set it, and must not fail. */
-    private TopicSettings.Change completed(TopicSettings.Change change, TopicSettings before) {
+    /**
+     * Adds the switches that a change implies. Without an archive, {@code remote.storage.enable} is only stored. Released
+     * programs set it, and must not fail.
+     */
+    private TopicSettings.Change completed(TopicSettings.Change asked, TopicSettings before) {
+        TopicSettings.Change change =
+                allKnow(Feature.COMPACTION) ? cluster.get().withCompaction(before, asked) : asked;
         return hasArchive && registry.features().isOn(Feature.ARCHIVE) ? change.withTiering(before) : change;
     }
 

@@ -38,19 +38,14 @@ public record TopicDefaults(int partitions, int replicationFactor, TopicSettings
                     .ifPresent(most ->
                             all.put("log." + limit.name(), most > 0 ? most.toString() : TopicSettings.NO_LIMIT));
         }
-        return new ClusterSettings(all, cluster.fittingReplicationFactor(), cluster.isOlderThanCompaction());
+        return new ClusterSettings(all, cluster.fittingReplicationFactor(), cluster.canCompact());
     }
 
     /** Adds the settings that the creator of a topic does not name, except for the retention. */
     public TopicSettings.Change forCreation(TopicSettings.Change asked) {
         Map<String, String> all = new TreeMap<>(asked.values());
         settings.values().keySet().forEach(name -> all.putIfAbsent(name, ""));
-        TopicSettings.Change filled = filledIn(new TopicSettings.Change(all));
-        // The switch guards topics that are older than compaction, and no namespace is.
-        boolean compactsByDefault = !asked.applyTo(TopicSettings.DEFAULT).asksForCompaction()
-                && filled.applyTo(TopicSettings.DEFAULT).asksForCompaction()
-                && filled.get(TopicSetting.COMPACTION).isEmpty();
-        return compactsByDefault ? filled.with(TopicSetting.COMPACTION, "on") : filled;
+        return filledIn(new TopicSettings.Change(all));
     }
 
     /**

@@ -65,8 +65,8 @@ class CompactionStartTest {
         return registry.topic(topic).orElseThrow().settings();
     }
 
-    private TopicSettings afterKafkaClient(TopicSettings before, TopicSettings.Change change) {
-        return new ClusterSettings(registry.settings(), 1, registry.isOlderThanCompaction())
+    private TopicSettings afterClient(TopicSettings before, TopicSettings.Change change) {
+        return new ClusterSettings(registry.settings(), 1, registry.mayCompact())
                 .withCompaction(before, change)
                 .applyTo(before);
     }
@@ -82,7 +82,6 @@ class CompactionStartTest {
             assertEquals(Optional.empty(), of(topic).compaction());
         }
         assertTrue(of("table").isRetentionOff(), "its retention stays off");
-        assertFalse(afterKafkaClient(TopicSettings.DEFAULT, COMPACT).isCompacted());
     }
 
     @Test
@@ -97,36 +96,43 @@ class CompactionStartTest {
     }
 
     @Test
-    @DisplayName("is started by log.cleaner.enable for a new policy, but not for a policy that a client sends again")
-    void cleanerEnabledLater() throws IOException {
+    @DisplayName("is started by a new policy in an upgraded cluster, but not for a policy that a client sends again")
+    void newPolicy() throws IOException {
         upgradeFrom("snapshot");
 
-        apply(new Change.AlterSettings(Map.of("log.cleaner.enable", "true")));
-
-        assertTrue(afterKafkaClient(TopicSettings.DEFAULT, COMPACT).isCompacted());
-        assertFalse(afterKafkaClient(of("table"), COMPACT).isCompacted());
-        assertFalse(afterKafkaClient(of("window"), COMPACT).isCompacted());
+        assertTrue(afterClient(TopicSettings.DEFAULT, COMPACT).isCompacted());
+        assertFalse(afterClient(of("table"), COMPACT).isCompacted());
+        assertFalse(afterClient(of("window"), COMPACT).isCompacted());
     }
 
     @ParameterizedTest(name = "first level {0}: {1}")
     @CsvSource({"1, false", "2, false", "3, true"})
-    @DisplayName("is started by Kafka's clients only in a cluster that began with it, also after a restart")
+    @DisplayName("is started by a new policy as soon as the cluster can compact, also after a restart")
     void byFirstLevel(int first, boolean starts) {
         apply(new Change.RaiseFeatureLevel(first));
-        assertEquals(starts, afterKafkaClient(TopicSettings.DEFAULT, COMPACT).isCompacted());
+        assertEquals(starts, afterClient(TopicSettings.DEFAULT, COMPACT).isCompacted());
 
         apply(new Change.RaiseFeatureLevel(Feature.COMPACTION.level()));
         restartFrom(registry.freeze().encode());
 
-        assertEquals(starts, afterKafkaClient(TopicSettings.DEFAULT, COMPACT).isCompacted());
+        assertTrue(afterClient(TopicSettings.DEFAULT, COMPACT).isCompacted());
     }
 
     @Test
-    @DisplayName("stays off if an operator has switched it off, whatever policy a Kafka client sets")
+    @DisplayName("is not started by a new policy while log.cleaner.enable is false")
+    void cleanerDisabled() {
+        apply(new Change.RaiseFeatureLevel(Feature.COMPACTION.level()));
+        apply(new Change.AlterSettings(Map.of("log.cleaner.enable", "false")));
+
+        assertFalse(afterClient(TopicSettings.DEFAULT, COMPACT).isCompacted());
+    }
+
+    @Test
+    @DisplayName("stays off if an operator has switched it off, whatever policy a client sets")
     void switchedOff() {
         apply(new Change.RaiseFeatureLevel(Feature.COMPACTION.level()));
 
-        assertFalse(afterKafkaClient(TopicSettings.DEFAULT.with(TopicSetting.COMPACTION, "off"), COMPACT)
+        assertFalse(afterClient(TopicSettings.DEFAULT.with(TopicSetting.COMPACTION, "off"), COMPACT)
                 .isCompacted());
     }
 

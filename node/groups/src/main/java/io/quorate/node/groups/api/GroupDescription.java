@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * A consumer group as its coordinator sees it.
  *
- * @param expireTimeMillis the cluster's time from which the group may expire; 0 while it has members
+ * @param expireTimeMillis the cluster's time from which the group may expire; 0 while it has members, or if no expiry applies
  * @param nowMillis the cluster's time of this description
  * @param trouble why some partitions cannot get an owner, and the cure; empty if all can
  */

@@ -34,6 +34,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -85,6 +86,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
             CommandLog<Command, Effect> log,
             TopicCatalog catalog,
             GroupSettings settings,
+            LongSupplier expiryMillis,
             TransactionCoordinators transactions,
             GroupFigures figures) {
         this.replica = replica;
@@ -94,7 +96,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
         this.settings = settings;
         this.log = log;
         this.room = new AssignmentPlan.Room(() -> machine.usage().copied());
-        this.expiry = new Expiry(replica.context().time(), settings, log);
+        this.expiry = new Expiry(replica.context().time(), settings, expiryMillis, log);
         this.journal =
                 new GroupJournal(replica.name().groupId(), replica.context().observer(), loop.clock(), figures);
         this.classic = new ClassicCoordinator(replica, machine, log, settings.patienceMillis());
@@ -349,7 +351,7 @@ public final class Coordinator implements CoordinatorType.Service<Command, Effec
     public void housekeep() {
         journal.renewAllowance();
         onRegistryChanged();
-        expiry.check(machine.groups());
+        expiry.check(machine.groups(), fills());
         staging.housekeep(machine.groups());
     }
 

@@ -6,9 +6,12 @@ import io.quorate.node.cluster.namespace.PrefixCounts;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.state.Group;
 import io.quorate.node.groups.state.Usage.Limit;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * How much of one limit a coordinator uses.
@@ -21,12 +24,42 @@ public record Fill(int partition, Limit limit, PrefixCounts held, boolean isShar
     /** A beginning of names is worth naming if its groups use one part in this many. */
     private static final int PARTS = 4;
 
+    /** Idle groups make room from here on. At the limit itself, clients would be refused until they have gone. */
+    private static final int FULL_PERCENT = 90;
+
     /** The largest holder is refused first, so its share counts if there are shares. */
     public double ratio() {
         long largest = held.largest().stream().mapToLong(held::of).max().orElse(0);
         return Math.max(
                 (double) held.total() / max,
                 isShared ? (double) largest / FairShare.most(max, held.total() - largest) : 0);
+    }
+
+    boolean isFull() {
+        return ratio() >= FULL_PERCENT / 100.0;
+    }
+
+    /**
+     * Returns the groups that must go, so that the coordinator is no longer full. Where namespaces exist, only one that has
+     * filled its own share loses groups.
+     *
+     * @param idle the groups that may go, the first to go first
+     */
+    List<Group> surplus(List<Group> idle) {
+        List<Group> surplus = new ArrayList<>();
+        Map<String, Long> freed = new TreeMap<>();
+        long total = held.total();
+        for (Group group : idle) {
+            long own = held.of(group.prefix()) - freed.getOrDefault(group.prefix(), 0L);
+            long most = isShared ? FairShare.most(max, total - own) : max;
+            long uses = own * 100 >= most * FULL_PERCENT ? group.uses(limit) : 0;
+            if (uses > 0) {
+                surplus.add(group);
+                freed.merge(group.prefix(), uses, Long::sum);
+                total -= uses;
+            }
+        }
+        return surplus;
     }
 
     /**
@@ -43,6 +76,7 @@ public record Fill(int partition, Limit limit, PrefixCounts held, boolean isShar
         String state = GroupApi.TOPIC + "/" + partition + " has " + held.total() + " of at most " + max + " "
                 + limit.things()
                 + (near > 1 ? ", and is the fullest of " + near + " partitions near that limit on this node" : "")
+                + "; from " + FULL_PERCENT + " % on it deletes groups that have been idle for a week"
                 + "; a full partition refuses each commit or join that needs more; "
                 + (isShared ? held.describeShares() + "; " : "");
         if (prefix.isEmpty() || family.size() == 1) {

@@ -87,6 +87,20 @@ public record GroupCoordinatorType(NodeContext node, GroupSettings settings, Top
     @Override
     public Coordinator begin(Replica replica, GroupStateMachine machine, CommandLog<Command, Effect> log) {
         return new Coordinator(
-                replica, machine, log, catalog, settings, node.factory().transactions(), figures);
+                replica,
+                machine,
+                log,
+                catalog,
+                settings,
+                this::expiryMillis,
+                node.factory().transactions(),
+                figures);
+    }
+
+    /** A registry that is still being replayed may have an expiry that was lifted since. */
+    private long expiryMillis() {
+        return node.metadata().isRecovered()
+                ? node.metadata().settings().groupExpiryMillis().orElse(settings.expiryMillis())
+                : settings.expiryMillis();
     }
 }

@@ -47,6 +47,7 @@ public final class ConsumerGroups implements ReportingService, StagedOffsets {
         runtime = CoordinatorRuntime.of(new GroupCoordinatorType(node, settings, catalog, figures), node, namespaces);
         new LocalLeaders(runtime, node, catalog).register(questions);
         OffsetFinder finder = new OffsetFinder(node, catalog);
+        node.metadata().topicChanges().findRecordsWith(finder::hasRecords);
         survey = new LagSurvey(node.loop(), runtime, catalog, finder, figures, node.time()::millis);
         rewind = new OffsetRewind(new KnownBreaks(node), catalog, node.features());
         limits = new LimitWatch(node.loop().clock(), node.warnings(), figures);

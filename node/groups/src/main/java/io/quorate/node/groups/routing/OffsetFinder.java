@@ -8,6 +8,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.cluster.coordinator.Gather;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
 import io.quorate.node.cluster.metadata.MetadataLimits;
+import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.groups.api.GroupOffsets.Position;
 import io.quorate.node.groups.routing.GroupQuestions.FindOffsets;
@@ -50,6 +51,29 @@ final class OffsetFinder {
                 endsOf(positions.stream()),
                 true,
                 result -> answer.accept(result.map(found -> withMarks(positions, found))));
+    }
+
+    /** Answers whether a partition of the topic has a record. It refuses if only a silent leader could tell. */
+    void hasRecords(TopicState topic, Consumer<Result<Boolean>> answer) {
+        List<Place> ends = topic.partitions().stream()
+                .map(partition -> new Place(partition.groupId(), Place.END))
+                .toList();
+        find(
+                ends,
+                true,
+                result -> answer.accept(result.flatMap(found -> {
+                    boolean any = found.values().stream()
+                            .map(FoundOffset::marks)
+                            .anyMatch(marks -> marks.highWatermark() > marks.lowWatermark());
+                    return any || found.size() == ends.size()
+                            ? new Result.Ok<>(any)
+                            : new Result.Refused<>(Refusal.of(
+                                            Reason.NO_LEADER,
+                                            "it is not known whether topic \"" + topic.name()
+                                                    + "\" has records, because " + (ends.size() - found.size())
+                                                    + " of its partitions do not answer")
+                                    .retryAfter(PAUSE_MILLIS));
+                })));
     }
 
     private static List<Place> endsOf(Stream<Position> positions) {

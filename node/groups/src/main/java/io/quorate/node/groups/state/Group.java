@@ -149,6 +149,11 @@ public final class Group {
                         .mapToLong(Long::longValue));
     }
 
+    /** Returns the prefix of the group's namespace; empty if it is in none. */
+    public String prefix() {
+        return prefix;
+    }
+
     /** Returns the group's share in {@link Usage#of}. */
     public long uses(Limit limit) {
         return switch (limit) {

@@ -71,6 +71,7 @@ class ChangedSettingsTest {
             entry("compaction", List.of("on")),
             entry("delete.retention.ms", List.of("0", "5000")),
             entry("errors.deadletterqueue.group.enable", List.of("true")),
+            entry("keys.may.move", List.of("true")),
             entry("leader.zone", List.of("")), // These nodes have no zones.
             entry("listed.replicas", List.of("2")),
             entry("local.retention.bytes", List.of("0", "20000")),

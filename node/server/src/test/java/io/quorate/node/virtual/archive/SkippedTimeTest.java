@@ -3,6 +3,7 @@ package io.quorate.node.virtual.archive;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.archive.restore.ClusterRestore;
@@ -75,6 +76,8 @@ class SkippedTimeTest {
             topic.write(record);
             topic.awaitSwept();
         }
+        cluster.change(new ClusterChange.AlterSettings(Map.of("offsets.retention.minutes", "10080"), false))
+                .value();
         new VirtualGroup(cluster, "billing").commit(TABLE, 1).value();
         new TransactionalWriter(cluster, "teller").describe().value();
         pass(0);

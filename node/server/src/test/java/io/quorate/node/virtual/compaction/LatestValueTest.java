@@ -236,7 +236,8 @@ class LatestValueTest {
     @DisplayName("gets its share of the indexes when other partitions have taken all, and they find their keys again")
     void sharesMemory() {
         start(32 << 10, TopicSettings.DEFAULT.compacted());
-        cluster.alter(table.topic(), TopicSettings.Change.NONE, 3).value();
+        cluster.alter(table.topic(), TopicSettings.Change.NONE.with(TopicSetting.KEYS_MAY_MOVE, true), 3)
+                .value();
         cluster.awaitLastingLeaders();
         VirtualNode node = cluster.leader(new TopicPartition(table.topic(), 2));
         List<Integer> keys = List.of(300, 300, 100);

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -382,6 +383,8 @@ class CopiedOffsetsTest {
     @Test
     @DisplayName("does not expire while it is held, and its age counts from the promotion")
     void expiry() {
+        cluster.change(new ClusterChange.AlterSettings(Map.of("offsets.retention.minutes", "10080"), false))
+                .value();
         copied(1, "orders", 10);
         pass(30 * DAY);
         linked.clear();

@@ -15,6 +15,7 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.report.EventCodec;
 import io.quorate.node.cluster.report.ViewCodec;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.GroupOffsets;
 import io.quorate.node.groups.coordinator.GroupFigures;
@@ -35,17 +36,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A coordinator that fills up")
 class GroupLimitsTest {
     private static final int ROUND_MILLIS = 2 * VirtualCluster.HOUSEKEEPING_MILLIS;
-    private static final String REFUSES = "; a full partition refuses each commit or join that needs more; ";
+    private static final String REFUSES =
+            "; from 90 % on it deletes groups that have been idle for a week; a full partition refuses each commit or join that needs more; ";
 
     private VirtualCluster cluster;
 
@@ -156,6 +161,50 @@ class GroupLimitsTest {
                                 + "group \"mirror\" has 50, \"billing\" has 9,"
                                 + " \"run1700000\" has 1; stop and delete groups that are not needed"),
                 warnings());
+    }
+
+    private void passDays(int days) {
+        cluster.pauseAll(TimeUnit.DAYS.toMillis(days));
+        cluster.run(3_000 + ROUND_MILLIS);
+    }
+
+    private List<String> gone(String... names) {
+        return Stream.of(names)
+                .filter(name -> new VirtualGroup(cluster, name).describe().isRefused())
+                .toList();
+    }
+
+    @ParameterizedTest(name = "{0} groups, {1} offsets")
+    @CsvSource({"10, 1000", "1000, 100"})
+    @DisplayName("evicts the oldest idle groups once it is full, and no more than it must:")
+    void evicts(int groups, int offsets) {
+        start(1, new Capacity(groups, offsets), Feature.HIGHEST_LEVEL);
+        for (String name : List.of("c", "a", "d", "b")) {
+            commit(name, 10).value();
+            passDays(1);
+        }
+        fill(4, number -> "other-" + number, 10);
+        passDays(30);
+        assertEquals(List.of(), gone("a", "b", "c", "d"));
+
+        fill(2, number -> "new-" + number, 10);
+        cluster.run(2 * ROUND_MILLIS);
+
+        assertEquals(List.of("a", "c"), gone("a", "b", "c", "d"));
+        assertEquals(2, cluster.events(1, EventKind.GROUP_EXPIRED).size());
+    }
+
+    @Test
+    @DisplayName("refuses new groups rather than evict one that was used within a week")
+    void evictsOnlyIdleGroups() {
+        start(1, new Capacity(10, 1_000), Feature.HIGHEST_LEVEL);
+        fill(10, number -> "old-" + number, 1);
+        passDays(6);
+        assertEquals(Refusal.Reason.LIMIT_REACHED, commit("new", 1).refusal().reason());
+
+        passDays(2);
+
+        assertFalse(commit("new", 1).isRefused());
     }
 
     @Test

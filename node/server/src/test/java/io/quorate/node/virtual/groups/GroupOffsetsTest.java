@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.KafkaAddresses;
@@ -70,6 +71,12 @@ public class GroupOffsetsTest {
                 new GroupOffsets.Reset(
                         "billing", List.of(new Target(topic, OptionalInt.empty(), to, value)), dryRun, 0),
                 answer));
+    }
+
+    private void expireAfter(String minutes) {
+        cluster.run(1_000);
+        cluster.change(new ClusterChange.AlterSettings(Map.of("offsets.retention.minutes", minutes), false))
+                .value();
     }
 
     private void pass(long millis) {
@@ -208,9 +215,49 @@ public class GroupOffsetsTest {
     }
 
     @Test
-    @DisplayName("expire although Kafka's lag exporters fetch them")
+    @DisplayName("stay through a pause of a year, and have no time of expiry")
+    void noExpiry() {
+        start(3);
+        group.commit(orders, 1).value();
+
+        pass(365 * DAY);
+
+        assertEquals(0, group.describe().value().expireTimeMillis());
+        assertEquals(1, group.committed(orders));
+    }
+
+    @Test
+    @DisplayName("keep their group, which goes after a week without them")
+    void groupWithoutOffsets() {
+        start(1);
+        group.commit(orders, 1).value();
+        cluster.delete("orders").value();
+        pass(6 * DAY);
+        assertFalse(group.describe().isRefused());
+
+        pass(DAY + 60_000);
+
+        assertEquals(Reason.UNKNOWN_GROUP, group.describe().refusal().reason());
+    }
+
+    @Test
+    @DisplayName("outlive a short expiry while GetOffsets asks for them")
+    void shortExpiry() {
+        start(1);
+        expireAfter("60");
+        group.commit(orders, 1).value();
+
+        for (int round = 0; round < 3; round++) {
+            pass(40 * 60_000);
+            assertEquals(1, group.committed(orders));
+        }
+    }
+
+    @Test
+    @DisplayName("expire as the cluster's setting says, although Kafka's lag exporters fetch them")
     void expiryWhileWatched() {
         start(1);
+        expireAfter("10080");
         group.commit(orders, 1).value();
         pass(6 * DAY);
         assertEquals(1, group.fetch(Sender.NO_MEMBER).value().size());
@@ -221,9 +268,10 @@ public class GroupOffsetsTest {
     }
 
     @Test
-    @DisplayName("expire seven days after the last member, commit or GetOffsets, with an event")
+    @DisplayName("expire the set time after the last member, commit or GetOffsets, with an event")
     void expiry() {
         start(3);
+        expireAfter("10080");
         group.commit(orders, 1).value();
         VirtualGroup.Worker member = group.join("m", "", "orders");
         pass(30 * DAY);
@@ -247,6 +295,7 @@ public class GroupOffsetsTest {
     @DisplayName("do not expire because the coordinator's clock is a year behind or ahead")
     void wrongClock(int nodes) {
         start(nodes);
+        expireAfter("10080");
         VirtualNode coordinator = group.coordinator();
         coordinator.setClockAhead(-365 * DAY);
         cluster.run(2_000);

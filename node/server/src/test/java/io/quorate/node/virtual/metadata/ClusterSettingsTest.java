@@ -7,10 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterSettings;
+import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -47,6 +50,25 @@ class ClusterSettingsTest {
             assertEquals(3, settings.replicationFactor());
             assertFalse(settings.createsTopicsAutomatically());
         }
+    }
+
+    @Test
+    @DisplayName("compact a topic that gets the policy, at its creation or later, unless it says otherwise")
+    void policyCompacts() {
+        cluster.run(1_000);
+        TopicSettings.Change compact = new TopicSettings.Change(Map.of("cleanup.policy", "compact"));
+        TopicSettings.Change paused = compact.with(TopicSetting.COMPACTION, "off");
+        cluster.topic("later");
+        cluster.topic("paused");
+
+        assertTrue(cluster.<ClusterView.TopicView>askMetadataLeader("a topic", (leader, answer) -> leader.api()
+                        .createTopic("new", 1, 3, List.of(), compact, answer))
+                .value()
+                .settings()
+                .isCompacted());
+        assertTrue(cluster.alter("later", compact, 0).value().settings().isCompacted());
+        assertFalse(cluster.alter("paused", paused, 0).value().settings().isCompacted());
+        assertFalse(cluster.alter("paused", compact, 0).value().settings().isCompacted());
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.EventKind;
 import io.quorate.node.api.ProducerEpoch;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -181,10 +182,30 @@ public class NamespaceLimitsTest {
         assertTrue(
                 warnings()
                         .contains(
-                                "12 of at most 20 groups; a full partition refuses each commit or join that needs more; namespace \"shop.\" has 12, and each may have three times what stays free"),
+                                "12 of at most 20 groups; from 90 % on it deletes groups that have been idle for a week; a full partition refuses each commit or join that needs more; namespace \"shop.\" has 12, and each may have three times what stays free"),
                 warnings());
         assertEquals(3, countAccepted("shop.b", 8));
         assertEquals(3, countAccepted("other", 8));
+    }
+
+    @Test
+    @DisplayName("that has filled its share loses its own idle groups, and not the older ones of other teams")
+    void eviction() {
+        start(1, new Capacity(20, 100));
+        change(new AccessChange.CreateNamespace(shop(Map.of())));
+        commit("billing", 1).value();
+        cluster.run(SETTLE_MILLIS);
+        assertEquals(14, countAccepted("shop.a", 20));
+
+        cluster.pauseAll(8 * 86_400_000L);
+        cluster.run(2 * SETTLE_MILLIS);
+
+        assertFalse(new VirtualGroup(cluster, "billing").describe().isRefused());
+        assertEquals(
+                2,
+                cluster.events(new VirtualGroup(cluster, "billing").location().nodeId(), EventKind.GROUP_EXPIRED)
+                        .size());
+        assertEquals(2, countAccepted("shop.b", 2));
     }
 
     @Test
