@@ -13,6 +13,12 @@ public interface AppendTarget {
      */
     long KEY_SEQUENCE = 2_000_000_003;
 
+    /** Like {@link #KEY_SEQUENCE}, for a key whose time the partition's state keeps. It is the next prime. */
+    long DATED_KEY_SEQUENCE = 2_000_000_011;
+
+    /** A partition refuses new keys rather than forget a dated one that is younger than this. */
+    long KEY_LIFE_MILLIS = 600_000;
+
     /** The leader's generation when the target was opened. */
     long generation();
 

@@ -2,10 +2,13 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.AppendListener;
+import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.Budget;
 import io.quorate.node.api.Refusal;
+import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.replica.ReadBarrier;
 import io.quorate.node.replication.transaction.TransactionTable;
+import io.quorate.node.time.ClusterClock;
 import io.quorate.raft.log.EntryId;
 import io.quorate.wire.BatchHeader;
 import java.util.ArrayDeque;
@@ -200,6 +203,21 @@ final class AppendQueue {
         return applied.check(header) instanceof ProducerVerdict.Duplicate duplicate
                 ? duplicate
                 : new ProducerVerdict.DuplicateTooOld(expected);
+    }
+
+    /** Refuses a new idempotency key that would push out one whose time is not over. A time from a wrong clock is over. */
+    Optional<Refusal> whyNoRoomForKey(GroupName name, long nowMillis) {
+        long keyMillis = applied.timeOfNextForgottenKey(proposals.size(), nowMillis);
+        long waitMillis = keyMillis + AppendTarget.KEY_LIFE_MILLIS - nowMillis;
+        return keyMillis == 0 || waitMillis <= 0 || keyMillis > nowMillis + ClusterClock.FUTURE_MILLIS
+                ? Optional.empty()
+                : Optional.of(Refusal.of(
+                                Refusal.Reason.OVERLOADED,
+                                name.label() + " has taken " + ProducerTable.MAX_PRODUCERS + " idempotency keys within "
+                                        + AppendTarget.KEY_LIFE_MILLIS / 60_000
+                                        + " minutes, which is its limit; append with producerId and baseSequence"
+                                        + " instead, or put more records into each request")
+                        .retryAfter(waitMillis));
     }
 
     /** Whether the producer has batches that are proposed but not yet applied. */

@@ -25,6 +25,11 @@ final class ByProducer<T> {
         return producerId == firstProducerId && !first.isEmpty() ? first : others.get(producerId);
     }
 
+    /** The number of producers that have items. */
+    int size() {
+        return others.size() + (first.isEmpty() ? 0 : 1);
+    }
+
     void add(long producerId, T item) {
         ArrayDeque<T> queue = of(producerId);
         if (queue == null && first.isEmpty()) {

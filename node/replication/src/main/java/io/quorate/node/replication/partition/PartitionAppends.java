@@ -387,13 +387,12 @@ final class PartitionAppends {
             queue.addRefusal(sender, listener, PartitionRefusals.version2NotEnabled());
             return;
         }
-        if (header.baseSequence() == 0
-                && !features.isOn(Feature.SEPARATE_KEYS)
-                && machine.producers().isKey(BatchHeader.read(batch.array(), batch.arrayOffset()))) {
-            queue.addRefusal(sender, listener, PartitionRefusals.keysNotEnabled());
+        long nowMillis = time.millis();
+        Optional<Refusal> noKey = header.baseSequence() == 0 ? whyNoKey(batch, nowMillis) : Optional.empty();
+        if (noKey.isPresent()) {
+            queue.addRefusal(sender, listener, noKey.get());
             return;
         }
-        long nowMillis = time.millis();
         ProposeResult result = replica.propose(new Proposal(EntryType.RECORDS, header.recordCount(), nowMillis, batch));
         if (result instanceof ProposeResult.Admitted admitted) {
             queue.addProposal(sender, listener, batch.size(), admitted.id(), admitted.baseOffset(), header);
@@ -405,6 +404,17 @@ final class PartitionAppends {
         } else {
             queue.addRefusal(sender, listener, partition.proposals().notAdmitted(result));
         }
+    }
+
+    /** Refuses a new batch if it has an idempotency key that the partition cannot take. */
+    private Optional<Refusal> whyNoKey(Payload batch, long nowMillis) {
+        BatchHeader sent = BatchHeader.read(batch.array(), batch.arrayOffset());
+        if (!machine.producers().isKey(sent)) {
+            return Optional.empty();
+        }
+        return features.isOn(ProducerTable.isDated(sent) ? Feature.DATED_KEYS : Feature.SEPARATE_KEYS)
+                ? queue.whyNoRoomForKey(name, nowMillis)
+                : Optional.of(PartitionRefusals.keysNotEnabled());
     }
 
     /** Answers the applied appends. A new leader that is now ready also takes the held ones. */

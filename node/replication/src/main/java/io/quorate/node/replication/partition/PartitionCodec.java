@@ -36,6 +36,8 @@ import java.util.function.Function;
  *             version 4, only after a marker: as version 3, and then the transactions; see {@link MarkerCodec}
  *             version 5, only after a marker that keeps sequences: as version 4, and then two lists of a {@link FieldWriter}:
  *             the ids of the producers with transactions, and for each forgotten one: id | epoch | next sequence
+ *             version 12, only with a dated idempotency key (1) | a list of a {@link FieldWriter} with the time of each key,
+ *             or 0 | the state in version 3 to 5
  *             version 6, only after a queue (1) | the commands that build the queues | the state in an earlier version
  *             version 7, only after a link or a hole (1) | the end of the last hole, as a number of a {@link FieldWriter}
  *             | the {@link StoredLink} | the state in an earlier version
@@ -54,6 +56,7 @@ final class PartitionCodec {
     private static final byte VERSION_WITH_SEQUENCES = 5;
     private static final byte VERSION_WITH_QUEUES = 6;
     private static final byte VERSION_WITH_LINK = 7;
+    private static final byte VERSION_WITH_KEY_TIMES = 12;
     private static final int DOUBT_BYTES = 2 * Long.BYTES;
     private static final int COMMAND_BYTES = 2 + 2 * Long.BYTES;
     private static final int STATE_BYTES = 1 + 2 * Long.BYTES;
@@ -145,6 +148,18 @@ final class PartitionCodec {
     }
 
     static Payload encode(Trim begin, ProducerTable.View producers, Optional<TransactionTable.State> transactions) {
+        Payload rest = encodeUndated(begin, producers, transactions);
+        List<Long> times = producers.keyTimes();
+        if (times.isEmpty()) {
+            return rest;
+        }
+        FieldWriter out = new FieldWriter().number(VERSION_WITH_KEY_TIMES);
+        out.list(times, out::number);
+        return out.fields(rest).toPayload();
+    }
+
+    private static Payload encodeUndated(
+            Trim begin, ProducerTable.View producers, Optional<TransactionTable.State> transactions) {
         ProducerTable.View keys = producers.keys();
         boolean hasKeys = keys.size() > 0 || transactions.isPresent();
         boolean hasDoubt = hasKeys || !producers.doubt().equals(Doubt.NONE);
@@ -238,7 +253,15 @@ final class PartitionCodec {
      */
     static Trim decodeState(Payload payload, ProducerTable producers, TransactionTable transactions) {
         try {
-            return read(payload, producers, transactions);
+            if (payload.size() == 0 || payload.array()[payload.arrayOffset()] != VERSION_WITH_KEY_TIMES) {
+                return read(payload, producers, transactions);
+            }
+            FieldReader in = new FieldReader(payload, "a partition's state");
+            in.number();
+            List<Long> times = in.list(in::number);
+            Trim begin = read(in.rest(), producers, transactions);
+            producers.restoreKeyTimes(times);
+            return begin;
         } catch (IllegalArgumentException unreadable) {
             throw new UnreadableLogException(unreadable);
         }

@@ -177,7 +177,8 @@ public final class PartitionStateMachine implements StateMachine {
             // The batch was verified before it entered the log. On disk, the log's own checksum protects it.
             Payload batch = entry.payload();
             BatchHeader header = BatchHeader.read(batch.array(), batch.arrayOffset());
-            producers.append(header, entry.baseOffset(), id -> transactions.openOf(id) != null);
+            producers.append(
+                    header, entry.baseOffset(), entry.timestampMillis(), id -> transactions.openOf(id) != null);
             nextOffset = entry.nextOffset();
             if (header.recordCount() < entry.recordCount()) {
                 holesEnd = nextOffset;

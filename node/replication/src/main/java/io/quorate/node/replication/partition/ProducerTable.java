@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * ranges of the older one.
  *
  * <p>An idempotency key is a producer with one batch, which is marked by {@link AppendTarget#KEY_SEQUENCE}. Keys are
- * remembered and forgotten apart from the producers, so that they cannot push out a producer's epoch.
+ * remembered and forgotten apart from the producers, so that they cannot push out a producer's epoch. A key with
+ * {@link AppendTarget#DATED_KEY_SEQUENCE} also has the time of its append, so that the leader can refuse to push it out.
  *
  * <p>The table keeps sequences of 64 bits. It widens the 31 bits of a batch of version 2, so a batch is recognised in
  * either version.
@@ -61,6 +62,8 @@ public final class ProducerTable {
         int epoch;
         /** Whether its last batch was part of a transaction, and came after {@link #keepSequences}. */
         boolean transacts;
+        /** When a dated key was appended, in ms since 1970; otherwise 0. */
+        long keyMillis;
         /** Triples of first sequence, count and base offset, oldest first. */
         long[] ranges;
 
@@ -80,7 +83,9 @@ public final class ProducerTable {
         }
 
         Producer copy(int newViews) {
-            return new Producer(id, isKey, newViews, epoch, Arrays.copyOf(ranges, 3 * size), size);
+            Producer copy = new Producer(id, isKey, newViews, epoch, Arrays.copyOf(ranges, 3 * size), size);
+            copy.keyMillis = keyMillis;
+            return copy;
         }
 
         long first(int range) {
@@ -199,6 +204,13 @@ public final class ProducerTable {
                     notes));
         }
 
+        /** The time of each key, in the order of {@link #keys}; empty unless one of them is dated. */
+        List<Long> keyTimes() {
+            return Arrays.stream(keys).anyMatch(key -> key.keyMillis != 0)
+                    ? Arrays.stream(keys).map(key -> key.keyMillis).toList()
+                    : List.of();
+        }
+
         Doubt doubt() {
             return doubt;
         }
@@ -241,6 +253,36 @@ public final class ProducerTable {
         }
         stored.transacting().forEach(id -> Objects.requireNonNull(producers.get(id)).transacts = true);
         stored.forgotten().forEach(next -> forgotten.put(next.producerId(), next));
+    }
+
+    /**
+     * Adds the {@linkplain View#keyTimes times} of a snapshot, after its keys.
+     *
+     * @throws IllegalArgumentException unless there is one for each key
+     */
+    void restoreKeyTimes(List<Long> times) {
+        if (times.size() != keys.size()) {
+            throw new IllegalArgumentException(times.size() + " times are not valid for " + keys.size() + " keys");
+        }
+        Iterator<Long> next = times.iterator();
+        keys.values().forEach(key -> key.keyMillis = next.next());
+    }
+
+    /**
+     * Returns the time of the key that a new one would push out; 0 if there is room, or if that key is not dated.
+     *
+     * @param ahead at least the number of new keys that are proposed and not yet applied
+     * @param nowMillis stands for the time of those
+     */
+    long timeOfNextForgottenKey(int ahead, long nowMillis) {
+        int pushedOut = keys.size() + ahead - maxProducers;
+        return pushedOut < 0
+                ? 0
+                : keys.values().stream()
+                        .skip(pushedOut)
+                        .findFirst()
+                        .map(key -> key.keyMillis)
+                        .orElse(nowMillis);
     }
 
     /** Adds to the doubted offsets. */
@@ -301,11 +343,15 @@ public final class ProducerTable {
 
     /** Whether a batch, as it was sent, is that of an idempotency key. */
     boolean isKey(BatchHeader header) {
-        if (header.baseSequence() != AppendTarget.KEY_SEQUENCE || header.producerId() == 0) {
+        if ((header.baseSequence() != AppendTarget.KEY_SEQUENCE && !isDated(header)) || header.producerId() == 0) {
             return false;
         }
         Producer producer = find(header.producerId());
         return producer == null || producer.nextSequence() < FAR_SEQUENCE;
+    }
+
+    static boolean isDated(BatchHeader key) {
+        return key.baseSequence() == AppendTarget.DATED_KEY_SEQUENCE;
     }
 
     /** The sequence that follows the last batch of this producer and epoch; 0 if there is none. */
@@ -397,11 +443,11 @@ public final class ProducerTable {
 
     /** Notes a batch that is in the log. */
     public void append(BatchHeader header, long baseOffset) {
-        append(header, baseOffset, producerId -> false);
+        append(header, baseOffset, 0, producerId -> false);
     }
 
     /** @param isInTransaction tells the producers that must not be forgotten, because a retry would double a part of a commit */
-    void append(BatchHeader header, long baseOffset, LongPredicate isInTransaction) {
+    void append(BatchHeader header, long baseOffset, long timeMillis, LongPredicate isInTransaction) {
         if (header.producerId() == 0) {
             return;
         }
@@ -415,6 +461,9 @@ public final class ProducerTable {
             producer.size = 0;
         }
         producer.transacts = keepsSequences && isInTransaction.test(producer.id);
+        if (producer.isKey) {
+            producer.keyMillis = isKey && isDated(header) ? timeMillis : 0;
+        }
         long first = isKey ? 0 : header.widenedNear(producer.nextSequence()).baseSequence();
         producer.add(first, header.recordCount(), baseOffset, maxRangesOf(producer.isKey));
     }

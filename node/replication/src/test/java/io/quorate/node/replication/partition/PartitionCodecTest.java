@@ -94,6 +94,28 @@ class PartitionCodecTest {
     }
 
     @Test
+    @DisplayName("the times of dated keys precede the state that an earlier release would write")
+    void datedKeys() {
+        ProducerTable undated = new ProducerTable();
+        undated.append(batch(8, 0, 2_000_000_003, 1), 100);
+        undated.append(batch(9, 0, 2_000_000_003, 5), 101);
+        ProducerTable table = new ProducerTable();
+        table.append(batch(8, 0, 2_000_000_003, 1), 100, 200, id -> false);
+        table.append(batch(9, 0, 2_000_000_011, 5), 101, 300, id -> false);
+        Payload stored = Payload.wrap(HexFormat.of()
+                .parseHex("0c" + "02" + "00" + "ac02"
+                        + HexFormat.of()
+                                .formatHex(bytes(
+                                        PartitionCodec.encode(new Trim(12, 3), undated.view(), Optional.empty())))));
+        ProducerTable read = new ProducerTable();
+
+        decodeState(stored, read);
+
+        assertEquals(stored, PartitionCodec.encode(new Trim(12, 3), table.view(), Optional.empty()));
+        assertEquals(List.of(0L, 300L), read.view().keyTimes());
+    }
+
+    @Test
     @DisplayName("a producer that counts up to the sequence that marks a key stays a producer")
     void farProducer() {
         ProducerTable table = new ProducerTable();

@@ -15,11 +15,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 @DisplayName("An append with an idempotency key")
 class KeyedAppendTest {
     @ParameterizedTest
-    @CsvSource({"false, 0", "true, 2000000003"})
-    @DisplayName("is marked by its sequence only if all nodes keep keys apart, and has the same producer id anyway")
-    void marked(boolean featureIsOn, long sequence) throws Exception {
+    @CsvSource({"2, 0", "4, 2000000003", "5, 2000000011"})
+    @DisplayName("is marked by its sequence as far as all nodes know keys, and has the same producer id anyway")
+    void marked(int level, long sequence) throws Exception {
         try (ScriptedNode node = new ScriptedNode()) {
-            node.features = feature -> featureIsOn;
+            node.features = feature -> feature.level() <= level;
             String body = "{\"records\":[{}]}";
 
             node.send(

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.AppendTarget;
 import io.quorate.node.api.ProducerEpoch;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.replication.partition.ProducerTable;
@@ -149,6 +150,41 @@ class ForgottenProducerTest {
             cluster.node(1).crash();
             cluster.node(1).start();
         }
+    }
+
+    private VirtualCluster.Append keyed(long id) {
+        return cluster.append(orders, batch(id, 0, AppendTarget.DATED_KEY_SEQUENCE, "x"));
+    }
+
+    @Test
+    @DisplayName(
+            "a dated key lasts for its time, also after a restart from a snapshot, and new keys are refused meanwhile")
+    void datedKeys() {
+        cluster.run(1_000);
+        assertNull(keyed(FIRST).refusal);
+        cluster.pauseAll(AppendTarget.KEY_LIFE_MILLIS / 2);
+        cluster.run(1_000);
+        long next = FIRST + ProducerTable.MAX_PRODUCERS;
+        append(SECOND, next, AppendTarget.DATED_KEY_SEQUENCE);
+        restartFromSnapshot();
+
+        Refusal full = keyed(next).refusal;
+        assertEquals(Reason.OVERLOADED, full.reason());
+        assertTrue(full.message().contains("producerId"), full::message);
+        assertTrue(keyed(FIRST).duplicate);
+        assertNull(cluster.append(orders, batch(next + 9, 0, 0, "x")).refusal, "a producer is not refused");
+
+        cluster.pauseAll(full.retryAfterMillis());
+        cluster.run(1_000);
+
+        // Only the first key is old. The second request comes while the first is not yet applied.
+        AppendTarget target = target(cluster.leader(orders), orders);
+        VirtualCluster.Append fits = send(target, batch(next, 0, AppendTarget.DATED_KEY_SEQUENCE, "x"));
+        VirtualCluster.Append surplus = send(target, batch(next + 1, 0, AppendTarget.DATED_KEY_SEQUENCE, "x"));
+        cluster.await("answers", () -> fits.isAnswered() && surplus.isAnswered());
+        assertNull(fits.refusal);
+        assertEquals(Reason.OVERLOADED, surplus.refusal.reason());
+        assertTrue(keyed(SECOND).duplicate);
     }
 
     @Test

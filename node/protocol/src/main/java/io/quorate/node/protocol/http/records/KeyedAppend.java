@@ -30,7 +30,7 @@ import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * Appends with an Idempotency-Key. The hash of the key is the id of a producer that writes only this batch. Producers
- * are part of the replicated log, so every later leader recognises the key, until the partition forgets it.
+ * are part of the replicated log, so every later leader recognises the key, for {@link AppendTarget#KEY_LIFE_MILLIS} at least.
  *
  * <p>A leader of an older release compares only ids and sequences. It would acknowledge other records under a used key
  * without storing them. So the records of a duplicate are read back and compared. HTTP loop only.
@@ -95,8 +95,11 @@ public final class KeyedAppend implements ResumingRead.Sink {
         send(exchange, calls, new ResponseMemory(exchange, 0), keyed, reply::accept, exchange::refuse);
     }
 
-    /** The base sequence of a batch with a key. A partition recognises a retry that has the other one. */
+    /** The base sequence of a batch with a key. A partition recognises a retry that has another of these. */
     static long sequence(Features features) {
+        if (features.isOn(Feature.DATED_KEYS)) {
+            return AppendTarget.DATED_KEY_SEQUENCE;
+        }
         return features.isOn(Feature.SEPARATE_KEYS) ? AppendTarget.KEY_SEQUENCE : 0;
     }
 
