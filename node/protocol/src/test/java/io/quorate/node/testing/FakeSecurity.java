@@ -93,6 +93,11 @@ public final class FakeSecurity implements Security {
     }
 
     @Override
+    public boolean isRecovered() {
+        return true;
+    }
+
+    @Override
     public Optional<Refusal> whyUnknown() {
         return unknown;
     }

@@ -26,6 +26,9 @@ public interface Security {
      */
     Optional<Refusal> whyStale();
 
+    /** Whether this node has caught up with the registry since its start. Until then, the state may lack anything. */
+    boolean isRecovered();
+
     /** Adds a listener that runs after the state has changed or has become stale. */
     void onChange(Runnable listener);
 

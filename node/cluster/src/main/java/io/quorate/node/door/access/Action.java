@@ -47,13 +47,18 @@ public final class Action {
     /** Says what a refused caller may not do, where the name of the missing right would mislead. */
     final Function<Caller, Optional<String>> denial;
 
+    /** Whether a node refuses the action until it has caught up with the registry. An empty answer would be believed. */
+    final boolean readsRegistry;
+
     private Action(
             Kind kind,
             Function<Caller, List<Right>> rights,
             Optional<Function<Caller, String>> object,
             long requestBytes,
             Supplier<List<String>> arguments,
-            Function<Caller, Optional<String>> denial) {
+            Function<Caller, Optional<String>> denial,
+            boolean readsRegistry) {
+        this.readsRegistry = readsRegistry;
         this.denial = denial;
         this.kind = kind;
         this.rights = rights;
@@ -89,7 +94,7 @@ public final class Action {
     /** @param name for the audit log */
     public static Action action(String name, Function<Caller, List<Right>> rights) {
         Kind kind = new Kind(name, Charge.REQUEST, Audience.USERS, false);
-        return new Action(kind, rights, Optional.empty(), 0, () -> List.of(""), caller -> Optional.empty());
+        return new Action(kind, rights, Optional.empty(), 0, () -> List.of(""), caller -> Optional.empty(), false);
     }
 
     /** Has the outcome audited, as that of an action on the object of this kind and name. */
@@ -104,7 +109,7 @@ public final class Action {
      * @param printed the arguments without secrets, asked for after the answer; each text gets an audit event
      */
     public Action withRequest(long heapBytes, Supplier<List<String>> printed) {
-        return new Action(kind, rights, object, heapBytes, printed, denial);
+        return new Action(kind, rights, object, heapBytes, printed, denial, readsRegistry);
     }
 
     /** Gives the action another name in the audit log, such as that of the HTTP page which it serves. */
@@ -130,11 +135,15 @@ public final class Action {
     public Action alsoNeeding(Right first) {
         Function<Caller, List<Right>> all = caller ->
                 Stream.concat(Stream.of(first), rights.apply(caller).stream()).toList();
-        return new Action(kind, all, object, requestBytes, arguments, denial);
+        return new Action(kind, all, object, requestBytes, arguments, denial, readsRegistry);
     }
 
     public Action lasting() {
         return with(new Kind(kind.name(), kind.charge(), kind.audience(), true));
+    }
+
+    Action fromRegistry() {
+        return new Action(kind, rights, object, requestBytes, arguments, denial, true);
     }
 
     Action duringOutage() {
@@ -146,14 +155,14 @@ public final class Action {
     }
 
     Action audited(Function<Caller, String> objectOf) {
-        return new Action(kind, rights, Optional.of(objectOf), requestBytes, arguments, denial);
+        return new Action(kind, rights, Optional.of(objectOf), requestBytes, arguments, denial, readsRegistry);
     }
 
     Action deniedAs(Function<Caller, Optional<String>> text) {
-        return new Action(kind, rights, object, requestBytes, arguments, text);
+        return new Action(kind, rights, object, requestBytes, arguments, text, readsRegistry);
     }
 
     private Action with(Kind other) {
-        return new Action(other, rights, object, requestBytes, arguments, denial);
+        return new Action(other, rights, object, requestBytes, arguments, denial, readsRegistry);
     }
 }

@@ -70,13 +70,13 @@ public final class Actions {
             administrative("GetProcessReport").duringOutage();
     public static final Action WATCH_CLUSTER = ofCluster("WatchCluster").lasting();
     public static final Action LIST_TOPIC_SUMMARIES =
-            anyUser("ListTopicSummaries").duringOutage();
+            anyUser("ListTopicSummaries").duringOutage().fromRegistry();
     public static final Action LIST_PARTITION_SUMMARIES =
-            anyUser("ListPartitionSummaries").duringOutage();
+            anyUser("ListPartitionSummaries").duringOutage().fromRegistry();
     public static final Action LIST_GROUP_SUMMARIES =
-            anyUser("ListGroupSummaries").duringOutage();
+            anyUser("ListGroupSummaries").duringOutage().fromRegistry();
     public static final Action LIST_QUEUE_SUMMARIES =
-            anyUser("ListQueueSummaries").duringOutage();
+            anyUser("ListQueueSummaries").duringOutage().fromRegistry();
 
     // Any user may send these requests. Each topic or node in them needs its own right.
     public static final Action DESCRIBE_SETTINGS = anyUser("DescribeConfigs");
@@ -102,7 +102,7 @@ public final class Actions {
     public static final Action LIST_USERS = listing("ListUsers");
 
     /** A standby asks each second, so {@link Grant#copyAccess} audits only the answers that have users. */
-    public static final Action COPY_ACCESS = administrative("CopyAccess");
+    public static final Action COPY_ACCESS = administrative("CopyAccess").fromRegistry();
 
     public static final Action ADD_ACLS = onCluster(delegable("AddAcls"));
     public static final Action REMOVE_ACLS = onCluster(delegable("RemoveAcls"));
@@ -112,7 +112,8 @@ public final class Actions {
     public static final Action LIST_ISSUERS = overseeing("ListIssuers");
 
     /** People must learn where they log in. */
-    public static final Action LIST_LOGIN_ISSUERS = anyUser("ListLoginIssuers").forEverybody();
+    public static final Action LIST_LOGIN_ISSUERS =
+            anyUser("ListLoginIssuers").forEverybody().fromRegistry();
 
     public static final Action CALL_ISSUER = anyUser("CallIssuer").forEverybody();
 
@@ -165,12 +166,12 @@ public final class Actions {
 
     /** @param method shows the state of a topic, which operators need most during an outage */
     public static Action inspectTopic(String method, String topic) {
-        return needs(method, topic(DESCRIBE, topic)).duringOutage();
+        return needs(method, topic(DESCRIBE, topic)).duringOutage().fromRegistry();
     }
 
     /** @param method shows the state of a consumer group or a queue */
     public static Action inspectGroup(String method, String group) {
-        return needs(method, group(DESCRIBE, group)).duringOutage();
+        return needs(method, group(DESCRIBE, group)).duringOutage().fromRegistry();
     }
 
     public static Action describeTopic(String topic) {
@@ -237,6 +238,7 @@ public final class Actions {
                         "DescribeNamespace",
                         caller -> caller.oversees()
                                 || caller.delegation().prefixes().contains(prefix))
+                .fromRegistry()
                 .deniedAs(caller -> Optional.of("may not describe this namespace; only its administrators, those of the"
                         + " cluster and auditors may"));
     }
@@ -291,12 +293,14 @@ public final class Actions {
 
     /** @param user empty for all users */
     public static Action listTokens(String user) {
-        return personal("ListTokens", caller -> caller.is(user) || maySeeLists(caller));
+        return personal("ListTokens", caller -> caller.is(user) || maySeeLists(caller))
+                .fromRegistry();
     }
 
     /** @param principal empty for all principals */
     public static Action listAcls(String principal) {
-        return personal("ListAcls", caller -> caller.is(principal) || maySeeLists(caller));
+        return personal("ListAcls", caller -> caller.is(principal) || maySeeLists(caller))
+                .fromRegistry();
     }
 
     /** One rule of a request that answers for each by itself. */
@@ -310,11 +314,12 @@ public final class Actions {
      */
     public static Action checkAccess(String user, String name) {
         return personal(
-                "CheckAccess",
-                caller -> isSelf(user, caller)
-                        || caller.oversees()
-                        || caller.delegation().coversName(name)
-                        || caller.delegation().manages(user));
+                        "CheckAccess",
+                        caller -> isSelf(user, caller)
+                                || caller.oversees()
+                                || caller.delegation().coversName(name)
+                                || caller.delegation().manages(user))
+                .fromRegistry();
     }
 
     /** The registry checks the rest when it applies the change; see {@link Grant#change}. */
@@ -348,12 +353,12 @@ public final class Actions {
 
     /** For lists that an auditor may see too. */
     private static Action overseeing(String name) {
-        return personal(name, Caller::oversees);
+        return personal(name, Caller::oversees).fromRegistry();
     }
 
     /** For lists of which a team's administrator sees its part. */
     private static Action listing(String name) {
-        return personal(name, Actions::maySeeLists);
+        return personal(name, Actions::maySeeLists).fromRegistry();
     }
 
     /** For changes that a team's administrator may ask for. {@link Grant#change} holds it to its namespaces. */

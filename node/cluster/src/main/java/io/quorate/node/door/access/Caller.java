@@ -415,6 +415,10 @@ public final class Caller {
     }
 
     private <T> void serve(Action action, Grant.Work<T> work, Consumer<Result<T>> answer) {
+        if (action.readsRegistry && !security.isRecovered()) {
+            answer.accept(Grant.notRecovered());
+            return;
+        }
         Grant grant = new Grant(all, this, action.kind);
         work.run(grant, result -> {
             action.object.ifPresent(object -> auditOutcome(action, grant, object.apply(this), result));

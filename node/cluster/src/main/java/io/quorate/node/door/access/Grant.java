@@ -37,7 +37,7 @@ public final class Grant {
         void run(Grant grant, Consumer<Result<T>> answer);
     }
 
-    private static final long PAGE_RETRY_MILLIS = 100;
+    private static final long RETRY_MILLIS = 100;
 
     private final Callers all;
     private final Caller caller;
@@ -126,29 +126,31 @@ public final class Grant {
     /** @param more whether further topics follow that the caller may describe */
     public record TopicPage(List<TopicView> topics, boolean more) {}
 
-    /**
-     * Returns the topics behind a name, up to the one that brings the page to {@code maxPartitions}. A node that
-     * has not caught up since its start returns all that it knows. It refuses a later page, which would end the list
-     * too early.
-     */
+    /** The answer until this node has caught up with the registry once. Its topics, users and all else may be missing. */
+    static <T> Result<T> notRecovered() {
+        return new Result.Refused<>(Refusal.of(
+                        Refusal.Reason.NO_LEADER,
+                        "this node has not yet heard of the cluster's topics, groups and users; that needs a majority"
+                                + " of the voters, so start the other nodes, or ask one of them")
+                .retryAfter(RETRY_MILLIS));
+    }
+
+    /** Returns the topics behind a name, up to the one that brings the page to {@code maxPartitions}. */
     public Result<TopicPage> topicsAfter(String name, long maxPartitions) {
-        Optional<Topology> topology = node().topology();
-        if (topology.isEmpty()) {
-            return name.isEmpty()
-                    ? new Result.Ok<>(new TopicPage(topics(), false))
-                    : new Result.Refused<>(Refusal.of(
-                                    Refusal.Reason.NO_LEADER,
-                                    "this node does not know all topics yet; try again, or ask another node")
-                            .retryAfter(PAGE_RETRY_MILLIS));
-        }
-        Iterator<String> names = visibleTopics(topology.get().topicsAfter(name)).iterator();
+        return node().topology()
+                .<Result<TopicPage>>map(known -> new Result.Ok<>(pageOf(known, name, maxPartitions)))
+                .orElseGet(Grant::notRecovered);
+    }
+
+    private TopicPage pageOf(Topology topology, String name, long maxPartitions) {
+        Iterator<String> names = visibleTopics(topology.topicsAfter(name)).iterator();
         List<TopicView> page = new ArrayList<>();
         for (long partitions = 0; names.hasNext() && partitions < maxPartitions; ) {
-            TopicView topic = topology.get().describe(names.next()).orElseThrow();
+            TopicView topic = topology.describe(names.next()).orElseThrow();
             page.add(topic);
             partitions += topic.partitions().size();
         }
-        return new Result.Ok<>(new TopicPage(page, names.hasNext()));
+        return new TopicPage(page, names.hasNext());
     }
 
     /** Returns those of the topics that the caller may describe. */
@@ -163,7 +165,8 @@ public final class Grant {
 
     /** Returns a service as this caller sees it. Ask again after each wait. */
     public <T extends ServiceApi<T>> Result<T> service(Class<T> type) {
-        return node().service(type).map(whole -> whole.visibleTo(this));
+        return node().service(type)
+                .flatMap(whole -> security().isRecovered() ? new Result.Ok<>(whole.visibleTo(this)) : notRecovered());
     }
 
     /** Makes a change of users, rights or namespaces. The registry holds a team's administrator to its namespaces. */

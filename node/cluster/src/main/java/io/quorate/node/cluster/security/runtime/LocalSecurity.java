@@ -90,6 +90,11 @@ public final class LocalSecurity implements Security {
     }
 
     @Override
+    public boolean isRecovered() {
+        return duties != null && duties.isRecovered();
+    }
+
+    @Override
     public Optional<Refusal> whyStale() {
         return certainty().refusal(self);
     }

@@ -88,6 +88,10 @@ public final class SecurityDuties implements NodeService {
         return node.time().millis();
     }
 
+    boolean isRecovered() {
+        return node.metadata().isRecovered();
+    }
+
     Certainty certainty() {
         Certainty ofCopy = certaintyOfCopy();
         boolean isKnown = ofCopy == Certainty.CURRENT || ofCopy == Certainty.STALE;

@@ -1040,15 +1040,12 @@ class ClientServicesTest {
         }
 
         @Test
-        @DisplayName("refuses a later page of topics while the node has not caught up")
-        void laterPage() {
+        @DisplayName("refuses the list of topics while the node has not caught up")
+        void topicsNotKnown() {
             var topics = TopicServiceGrpc.newBlockingStub(channel);
-            ListTopicsRequest.Builder request = ListTopicsRequest.newBuilder().setMaxPartitions(1);
 
-            assertEquals(0, topics.listTopics(request.build()).getTopicsCount());
             StatusRuntimeException refused = assertThrows(
-                    StatusRuntimeException.class,
-                    () -> topics.listTopics(request.setAfter("a").build()));
+                    StatusRuntimeException.class, () -> topics.listTopics(ListTopicsRequest.getDefaultInstance()));
             assertEquals(Status.Code.UNAVAILABLE, refused.getStatus().getCode());
         }
 
