@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.quorate.cli.CliUnderTest.Ran;
 import io.quorate.cli.base.CliException;
 import io.quorate.cli.base.ExitCode;
@@ -20,6 +23,8 @@ import io.quorate.client.consumer.ConsumerConfig.CommitMode;
 import io.quorate.client.consumer.DeadLetter;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.node.server.QuorateServer;
+import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.ReadRequest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -167,6 +172,51 @@ class DeadLettersVerbsTest {
         assertTrue(resend.err().contains("'origin' has 2 records, but no dead letter"), resend.err());
         assertEquals(
                 ExitCode.NOT_FOUND, run("group describe dead-letters.origin").exitCode());
+    }
+
+    @Test
+    @DisplayName("brings no codec into the origin")
+    void noCodec() {
+        topic("plain");
+        topic("wordy", letter("plain", 0, "a".repeat(50_000)));
+
+        assertEquals(0, run("dead-letters resend wordy").exitCode());
+
+        ManagedChannel channel = Grpc.newChannelBuilder(server.clientAddress(), InsecureChannelCredentials.create())
+                .build();
+        try {
+            ReadRequest read = ReadRequest.newBuilder()
+                    .setTopic("plain")
+                    .setEarliest(true)
+                    .setMaxBatchVersion(2)
+                    .build();
+            int[] storedBytes = {0};
+            LogServiceGrpc.newBlockingStub(channel)
+                    .read(read)
+                    .forEachRemaining(response -> storedBytes[0] += response.getSerializedSize());
+            assertTrue(storedBytes[0] > 50_000, "the record is compressed to " + storedBytes[0] + " bytes");
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
+    @DisplayName("sends a record back that has no room for a further header, and goes on")
+    void recordAtLimit() {
+        run("topic create tight --set max.batch.bytes=2000");
+        String value = "a".repeat(1_915);
+        topic("large", letter("tight", 0, value), letter("tight", 0, "b"));
+
+        assertEquals(new Ran(0, "sent 2 letters back to tight\n", ""), run("dead-letters resend large"));
+
+        assertEquals(value + "\nb\n", run("read tight").out());
+        assertEquals(
+                List.of(false, true),
+                run("read tight -o json")
+                        .out()
+                        .lines()
+                        .map(line -> line.contains(DeadLetter.RESENT_FOR))
+                        .toList());
     }
 
     @Test

@@ -284,6 +284,12 @@ public final class QuorateClient implements AutoCloseable {
         return description;
     }
 
+    /** The size of the largest batch that a topic accepts: its own limit, or else the cluster's. */
+    public int maxBatchBytes(String topic) {
+        checkOpen();
+        return maxBatchBytes(describeWith(topic, 0));
+    }
+
     private int maxBatchBytes(TopicInfo topic) {
         if (topic.maxBatchBytes() > 0) {
             return topic.maxBatchBytes();

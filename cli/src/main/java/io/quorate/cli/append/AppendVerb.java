@@ -72,8 +72,8 @@ public final class AppendVerb extends ClientVerb {
     @Option(
             names = "--compression",
             paramLabel = "CODEC",
-            description = "none, lz4, zstd, snappy or gzip. Default: lz4.")
-    private Compression compression = ProducerConfig.DEFAULT.compression();
+            description = "none, lz4, zstd, snappy or gzip. Default: none, which every consumer can read.")
+    private Compression compression = Compression.NONE;
 
     @Option(
             names = "--expect-offset",

@@ -10,6 +10,8 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
 import io.quorate.cli.output.TypedCommand;
 import io.quorate.client.AppendResult;
+import io.quorate.client.Compression;
+import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
@@ -27,6 +29,10 @@ import io.quorate.client.consumer.Gap;
 import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.wire.BatchHeader;
+import io.quorate.wire.RecordBatch;
+import io.quorate.wire.RecordBatchBuilder;
+import io.quorate.wire.RecordHeader;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -84,6 +90,9 @@ final class DeadLettersResendVerb extends ClientVerb {
     private final Map<TopicPartition, Producer> producers = new HashMap<>();
     /** All for one partition, whose producer stops at a failure. So no letter behind a refused one is appended. */
     private final Queue<Sent> underWay = new ArrayDeque<>();
+
+    /** In bytes, by topic. */
+    private final Map<String, Integer> batchLimits = new HashMap<>();
 
     private final Map<String, Long> countsByTopic = new TreeMap<>();
     /** The place before which all letters of the present poll are sent back. */
@@ -233,13 +242,31 @@ final class DeadLettersResendVerb extends ClientVerb {
                             origin.topic(),
                             ProducerConfig.DEFAULT
                                     .withPartition(origin.partition())
+                                    // The topic's other consumers may lack a codec.
+                                    .withCompression(Compression.NONE)
                                     .withStopAtFailure(true)));
             DeadLetter whole =
                     letter.get().hasOriginal() ? letter.get() : withOriginal(client, backlog, record, letter.get());
-            underWay.add(new Sent(record, to, producer.send(whole.toResend())));
+            underWay.add(new Sent(record, to, producer.send(recordOf(client, whole))));
         } catch (QuorateException e) {
             throw refused(backlog, record, e);
         }
+    }
+
+    /** A record that has only just fitted its topic has no room for a further header. */
+    private LogRecord recordOf(QuorateClient client, DeadLetter letter) {
+        LogRecord marked = letter.toResend();
+        List<RecordHeader> headers = marked.headers().stream()
+                .map(header -> new RecordHeader(header.name(), header.value()))
+                .toList();
+        if (headers.size() > RecordBatch.MAX_HEADERS) {
+            return letter.original();
+        }
+        int version = marked.value() == null ? BatchHeader.VERSION_2 : BatchHeader.VERSION;
+        long bytes = RecordBatchBuilder.batchBytes(version, marked.key().orElse(null), marked.value(), headers);
+        return bytes <= batchLimits.computeIfAbsent(letter.origin().topic(), client::maxBatchBytes)
+                ? marked
+                : letter.original();
     }
 
     private DeadLetter withOriginal(QuorateClient client, Backlog backlog, ConsumedRecord record, DeadLetter letter) {
