@@ -74,7 +74,7 @@ class VerbsOnOneNodeTest {
     @Test
     @DisplayName("create, list, describe, explain, alter and delete queues")
     void queues() {
-        cli().run("topic", "create", "chores", "-p", "1", "--compact");
+        cli().run("topic", "create", "chores", "-p", "1", "--compact", "--set", "max.compaction.lag.ms=7d");
         cli().withInput("a\nb\n").run("append", "chores", "--key", "k");
         assertEquals(
                 4,
@@ -95,7 +95,16 @@ class VerbsOnOneNodeTest {
         Ran declined = cli().typed("n\n").run("topic", "trim", "chores@1");
         assertTrue(declined.err().contains("queue \"q1\" has 2 unfinished records in chores"), declined.err());
 
-        Ran altered = cli().run("queue", "alter", "q1", "--dead-letters", "", "--max-deliveries", "3");
+        Ran altered = cli().run(
+                        "queue",
+                        "alter",
+                        "q1",
+                        "--dead-letters",
+                        "",
+                        "--max-deliveries",
+                        "3",
+                        "--set",
+                        "queue.dead.records=drop");
         assertTrue(altered.err().contains("dropped after 3 failures"), altered.err());
         assertEquals(2, cli().run("queue", "alter", "q1").exitCode());
         assertEquals(2, cli().run("queue", "alter", "q1", "--from", "1200").exitCode());

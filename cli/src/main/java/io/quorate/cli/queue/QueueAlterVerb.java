@@ -8,6 +8,7 @@ import io.quorate.cli.base.ExitCode;
 import io.quorate.cli.output.Json;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.queue.Queues.QueueInfo;
+import io.quorate.node.api.QueueSetting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,8 +47,14 @@ final class QueueAlterVerb extends AbstractQueueVerb {
             throw CliException.usage("nothing to change", "name a setting or a topic, for example --lock 2m");
         }
         try (QuorateClient client = connectToDestroy()) {
-            if (!removed.isEmpty()) {
-                confirmation.require(terminal(), new QueuePrice(status()).ofRemoval(removed));
+            boolean drops = "drop".equals(settings.get(QueueSetting.DEAD_RECORDS.name()));
+            if (!removed.isEmpty() || drops) {
+                QueuePrice price = new QueuePrice(status());
+                List<String> sentences = new ArrayList<>(drops ? price.ofDroppingDead() : List.of());
+                if (!removed.isEmpty()) {
+                    sentences.addAll(price.ofRemoval(removed));
+                }
+                confirmation.require(terminal(), sentences);
             }
             QueueInfo queue = options.withDeadLetterTopic(
                     client, terminal(), () -> client.queues().alter(name, settings, added, removed));

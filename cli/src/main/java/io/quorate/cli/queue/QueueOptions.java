@@ -57,7 +57,7 @@ final class QueueOptions {
             names = "--dead-letters",
             paramLabel = "TOPIC",
             description =
-                    "The topic that gets dead records. It is created if it is missing. Default: they are dropped.")
+                    "The topic that gets dead records. It is created if it is missing. Default: they stay in the queue until it has one.")
     private @Nullable String deadLetters;
 
     @Option(
@@ -159,6 +159,7 @@ final class QueueOptions {
         Map<String, String> settings = QueueOutput.allSettings(queue);
         String limit = settings.getOrDefault(QueueSetting.DELIVERY_LIMIT.name(), "0");
         if (!limit.equals("0")
+                && "drop".equals(settings.get(QueueSetting.DEAD_RECORDS.name()))
                 && settings.getOrDefault(QueueSetting.DEAD_LETTER_TOPIC.name(), "")
                         .isEmpty()) {
             terminal.error("warning: a record is dropped after " + count(Long.parseLong(limit), "failure")
@@ -168,7 +169,11 @@ final class QueueOptions {
             if (!QueueSetting.EARLIEST.equals(settings.get(QueueSetting.START.name()))) {
                 warnOfLateStart(client, terminal, queue.name(), topic);
             }
-            if (settingsOf(client, topic).isCompacted()) {
+            boolean holds = !"false".equals(settings.get(QueueSetting.HOLD_RECORDS.name()));
+            if (settingsOf(client, topic)
+                    .compaction()
+                    .filter(compaction -> compaction.erases() || !holds)
+                    .isPresent()) {
                 terminal.error("warning: " + topic
                         + " is compacted, so a record that a newer one replaces may never be delivered");
             }

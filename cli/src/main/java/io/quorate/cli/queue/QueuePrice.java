@@ -26,6 +26,16 @@ record QueuePrice(GetQueueStatusResponse status) {
                         && !status.getQueue().getTopicsList().containsAll(topics));
     }
 
+    List<String> ofDroppingDead() {
+        long dead = status.getQueue().getCounts().getUnsentDeadLetters();
+        boolean isCounted =
+                status.getQueue().getUnknownPartitions() + status.getQueue().getHiddenTopics() == 0;
+        return dead == 0 && isCounted
+                ? List.of()
+                : List.of("this makes " + status.getQueue().getName() + " drop " + (isCounted ? "" : "at least ")
+                        + count(dead, "dead record") + " for good, unless it has a dead-letter topic");
+    }
+
     private List<String> ofForgetting(String where, List<QueuePartitionStatus> partitions, boolean hasHidden) {
         boolean isCounted = !hasHidden && partitions.stream().allMatch(QueuePartitionStatus::hasCounts);
         if (isCounted && partitions.stream().allMatch(at -> at.getHighWatermark() == 0)) {

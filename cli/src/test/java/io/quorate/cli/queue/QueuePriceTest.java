@@ -52,6 +52,17 @@ class QueuePriceTest {
     }
 
     @Test
+    @DisplayName("counts the dead records that a queue would drop")
+    void deadRecords() {
+        GetQueueStatusResponse.Builder withDead = status.toBuilder();
+        withDead.getQueueBuilder().getCountsBuilder().setUnsentDeadLetters(3);
+
+        assertEquals(
+                List.of("this makes mail drop at least 3 dead records for good, unless it has a dead-letter topic"),
+                new QueuePrice(withDead.build()).ofDroppingDead());
+    }
+
+    @Test
     @DisplayName("does not take a silent partition for an empty one, and neither do the tables")
     void silentPartition() {
         assertTrue(new QueuePrice(status).ofDeletion().get(0).contains("7 records unfinished; it may be many more"));

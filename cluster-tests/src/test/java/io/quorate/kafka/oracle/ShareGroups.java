@@ -77,6 +77,13 @@ final class ShareGroups implements Story {
                             .toArray(SimpleRecord[]::new));
             ask(side -> Log.produce(List.of(Log.batchFor(side, new Log.Place(ORDERS, 0), batch))));
             set("share.auto.offset.reset", "earliest");
+            // Kafka has no back-off, and no setting for it.
+            client.onEachSide((side, raw) -> {
+                if (!side.isKafka()) {
+                    raw.call(
+                            configs.edit(List.of(new Edit("queue.backoff.ms", Configs.SET, "0"))), 1, ApiMessage.class);
+                }
+            });
             join();
             work();
             // A silent member would have lost its partitions.
@@ -238,6 +245,12 @@ final class ShareGroups implements Story {
                         d -> d.at("DescribeConfigs results.configs")
                                 && d.keys().get(0).startsWith(Configs.GROUP + " ")
                                 && d.key().matches("(consumer|streams|queue)\\..*|share.assignor.offload.enable")),
+                Accepted.answer("the defaults of a share group", d -> switch (d.key()) {
+                    case "share.auto.offset.reset" -> d.is("latest", "earliest");
+                    case "share.delivery.count.limit" -> d.is(5, 0);
+                    case "errors.deadletterqueue.copy.record.enable" -> d.is("false", "true");
+                    default -> false;
+                }),
                 // Sides gives the broker this setting.
                 Accepted.answer(
                         "settings of groups",

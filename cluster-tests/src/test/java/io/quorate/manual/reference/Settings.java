@@ -56,12 +56,11 @@ final class Settings {
 
     static String ofQueues() {
         return Markdown.table(
-                List.of("name", "default", "if created by Kafka's clients", "values", "meaning"),
+                List.of("name", "default", "values", "meaning"),
                 QueueSetting.all().values().stream()
                         .map(row -> List.of(
                                 code(row.name()),
                                 row.orElse().toString(),
-                                row.kafkasDefault().toString(),
                                 Markdown.ofPlain(row.type().limits()),
                                 row.description())));
     }

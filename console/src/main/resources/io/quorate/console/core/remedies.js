@@ -30,6 +30,7 @@ const SECTIONS = {
   'docs/guides/troubleshooting.md#a-consumer-group-falls-behind': ['groups-stuck', 'no-members', 'member-silent', 'member-idle', 'member-not-committing'],
   'docs/guides/troubleshooting.md#a-queue-stands-still': [
     'queues-need-attention', 'queue-not-measured', 'no-workers', 'workers-behind', 'locks-at-limit', 'queue-room-full', 'record-keeps-failing',
+    'dead-records-kept', 'queue-holds-space',
     'keys-blocked', 'dead-letters-refused', 'retention-near', 'records-lost', 'skipped-records-kept', 'queue-without-topics',
   ],
   'docs/guides/troubleshooting.md#a-compacted-topic-does-not-shrink': ['compaction-off', 'compaction-waits', 'records-not-compactable'],

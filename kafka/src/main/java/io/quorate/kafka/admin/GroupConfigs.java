@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * Shows the settings of a queue as those of a group. Kafka's users set them before the first member comes, so a missing queue has
- * Kafka's defaults, and a change creates it.
+ * the defaults, and a change creates it.
  */
 final class GroupConfigs {
     private GroupConfigs() {}

@@ -11,14 +11,14 @@ import java.util.TreeMap;
 /**
  * The values that a queue has for the rows of {@link QueueSetting}.
  *
- * @param isOfKafka whether the queue has Kafka's defaults. That is fixed at its creation
  * @param given the values that were set, in their stored form
  */
-public record QueueSettings(boolean isOfKafka, Map<String, String> given) {
-    /** Kafka's defaults: no back-off, and five deliveries. */
-    public static final QueueSettings DEFAULT = new QueueSettings(true, Map.of());
-    /** Quorate's own defaults, with which no failing record is dropped. */
-    public static final QueueSettings NATIVE = new QueueSettings(false, Map.of());
+public record QueueSettings(Map<String, String> given) {
+    /** With these, a queue skips and drops no record. */
+    public static final QueueSettings DEFAULT = new QueueSettings(Map.of());
+
+    /** The default limit of a queue that sets failing records aside, or that would repeat them without pause. */
+    private static final String FEW_DELIVERIES = "5";
 
     public QueueSettings {
         given = given.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(given));
@@ -30,11 +30,9 @@ public record QueueSettings(boolean isOfKafka, Map<String, String> given) {
     }
 
     public <T> T defaultOf(QueueSetting<T> setting) {
-        return isOfKafka
-                        || (setting.name().equals(QueueSetting.DELIVERY_LIMIT.name())
-                                && deadLetterTopic().isPresent())
-                ? setting.kafkasDefault()
-                : setting.orElse();
+        boolean isFew = setting.name().equals(QueueSetting.DELIVERY_LIMIT.name())
+                && (deadLetterTopic().isPresent() || backoffMillis() == 0);
+        return isFew ? setting.type().read().apply(FEW_DELIVERIES) : setting.orElse();
     }
 
     public long lockMillis() {
@@ -70,6 +68,15 @@ public record QueueSettings(boolean isOfKafka, Map<String, String> given) {
         return Optional.ofNullable(given.get(QueueSetting.DEAD_LETTER_TOPIC.name()));
     }
 
+    /** Whether a dead record stays in the queue until it has a dead letter. */
+    public boolean keepsDead() {
+        return deadLetterTopic().isPresent() || get(QueueSetting.DEAD_RECORDS).equals("keep");
+    }
+
+    public boolean holdsRecords() {
+        return get(QueueSetting.HOLD_RECORDS);
+    }
+
     public boolean copiesRecords() {
         return get(QueueSetting.COPY_RECORD);
     }
@@ -86,7 +93,7 @@ public record QueueSettings(boolean isOfKafka, Map<String, String> given) {
             }
         }
         all.values().removeIf(String::isEmpty);
-        return new QueueSettings(isOfKafka, all).ifConsistent();
+        return new QueueSettings(all).ifConsistent();
     }
 
     private static String parse(String name, String text) {
@@ -100,8 +107,7 @@ public record QueueSettings(boolean isOfKafka, Map<String, String> given) {
     }
 
     private Result<QueueSettings> ifConsistent() {
-        // Each delivery is a command in the log. Under retention.bytes, an endless loop would push out unfinished
-        // records.
+        // Each delivery is a command in the log. An endless loop would fill the disk.
         if (deliveryLimit() == 0 && backoffMillis() == 0) {
             return refuse(
                     QueueSetting.BACKOFF_MS,

@@ -219,6 +219,9 @@ public enum Feature {
     /** A topic says whether it may grow although it is compacted. */
     MOVING_KEYS(5),
 
+    /** A queue may have the settings that let it lose records: {@code queue.hold.records} and {@code queue.dead.records}. */
+    QUEUE_OPT_OUTS(5),
+
     /** The registry remembers when users were deleted, so that their earlier certificates stay invalid. */
     DELETED_USERS(5);
 

@@ -43,6 +43,12 @@ public record WorkedQueue(VirtualCluster cluster, String name, TopicPartition pa
         return administer((admin, answer) -> admin.create(name, List.of(partition.topic()), all, answer));
     }
 
+    public Answer<QueueDefinition> set(QueueSetting<?> setting, String value) {
+        QueueAdminApi.Edit edit =
+                new QueueAdminApi.Edit(Map.of(setting.name(), value), List.of(), List.of(), false, false);
+        return administer((admin, answer) -> admin.alter(name, edit, answer));
+    }
+
     public QueueDefinition definition() {
         return this.<QueueDefinition>administer((admin, answer) -> admin.find(name, answer))
                 .value();

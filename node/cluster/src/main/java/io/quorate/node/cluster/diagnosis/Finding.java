@@ -142,6 +142,10 @@ public record Finding(Cause cause, Severity severity, String sentence, List<Stri
         RECORDS_DELAYED,
         RECORD_KEEPS_FAILING,
         DEAD_LETTERS_REFUSED,
+        /** Dead records stay in a queue that has no dead-letter topic. */
+        DEAD_RECORDS_KEPT,
+        /** Retention or compaction waits for a queue. */
+        QUEUE_HOLDS_SPACE,
         /** Dead records were dropped without dead letters. */
         RECORDS_DISCARDED,
         /** Retention will soon delete records that a queue has not finished. */

@@ -329,6 +329,11 @@ public final class MetadataService implements ReplicaListener {
         return features.whyNotOn(Feature.QUEUES, "queues");
     }
 
+    /** @param setting one that lets a queue lose records */
+    public Optional<Refusal> whyNoQueuesWith(String setting) {
+        return features.whyNotOn(Feature.QUEUE_OPT_OUTS, "queues with " + setting);
+    }
+
     public void changeQueues(QueueChange change, Consumer<Outcome> answer) {
         whyNotLeading()
                 .or(this::whyNoQueues)

@@ -127,12 +127,11 @@ public final class DefinitionCodec {
 
     private static StoredQueueSettings encode(QueueSettings settings) {
         return StoredQueueSettings.newBuilder()
-                .setOfKafka(settings.isOfKafka())
                 .addAllGiven(SettingsCodec.encode(settings.given()))
                 .build();
     }
 
     private static QueueSettings decode(StoredQueueSettings settings) {
-        return new QueueSettings(settings.getOfKafka(), SettingsCodec.decode(settings.getGivenList()));
+        return new QueueSettings(SettingsCodec.decode(settings.getGivenList()));
     }
 }

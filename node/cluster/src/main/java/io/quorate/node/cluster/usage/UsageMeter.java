@@ -92,13 +92,24 @@ public final class UsageMeter implements NodeService, ByteLimits, NamespaceLink 
 
     @Override
     public Optional<Refusal> admit(GroupName partition, int sizeBytes) {
+        return admit(partition, sizeBytes, 0);
+    }
+
+    /** Twice the limit has room for a letter of each record. Without a bound, a queue that is reset again and again could fill the disks. */
+    @Override
+    public Optional<Refusal> admitLetters(GroupName partition, int sizeBytes) {
+        return admit(partition, sizeBytes, 2);
+    }
+
+    /** @param limits a full namespace refuses the batch once it stores this many times its limit */
+    private Optional<Refusal> admit(GroupName partition, int sizeBytes, int limits) {
         Namespace row = table().of(partition.topic()).orElse(null);
         long most = row == null ? 0 : row.limit(Limit.STORED_BYTES);
         if (row == null || most == 0) {
             return Optional.empty();
         }
         long stored = totalsOf(row.prefix()).getOrDefault(Limit.STORED_BYTES, 0L);
-        if (row.full()) {
+        if (row.full() && stored / most >= limits) {
             return Optional.of(full(row.prefix(), Math.max(stored, most), most));
         }
         changed.add(partition.groupId());

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.metadata;
 
-import static io.quorate.node.api.QueueSettings.NATIVE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -95,7 +94,7 @@ class QueueCatalogTest {
         return new QueueChange.Define(
                 queue,
                 queues.named(queue).map(QueueDefinition::version).orElse(0L),
-                NATIVE,
+                QueueSettings.DEFAULT,
                 List.of(),
                 Stream.of(topics)
                         .map(topic -> new QueueChange.Start(
@@ -275,7 +274,7 @@ class QueueCatalogTest {
         apply(new QueueChange.Define(
                 "q",
                 0,
-                new QueueSettings(true, Map.of("queue.order", "key")),
+                new QueueSettings(Map.of("queue.order", "key")),
                 List.of(),
                 plan("q", "jobs").starts()));
         apply(wish("q", 100, ROWS));
@@ -290,7 +289,12 @@ class QueueCatalogTest {
                 + "12120a0608011007180310848080801018642001" // a pair with a start and extra rows
                 + "120a0a020802108480808010"; // one without
 
-        assertEquals(stored, HexFormat.of().formatHex(registry.freeze().encode().toByteArray()));
+        // Level 4 has marked the queues of Kafka's clients. All queues have the same defaults, so the mark is not
+        // written.
+        String unmarked = stored.replace("6a4f0a0171", "6a4d0a0171").replace("221608011212", "22141212");
+
+        assertEquals(
+                unmarked, HexFormat.of().formatHex(registry.freeze().encode().toByteArray()));
         assertEquals(
                 List.copyOf(queues.all()),
                 RegistryCodec.decode(Payload.wrap(HexFormat.of().parseHex(stored)))

@@ -2,6 +2,7 @@
 package io.quorate.node.queues.admin;
 
 import io.quorate.node.api.GroupNames;
+import io.quorate.node.api.QueueSetting;
 import io.quorate.node.api.QueueSettings;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Serves the requests that define queues, on any node. Event loop only.
@@ -78,7 +80,7 @@ public final class QueueAdmin implements NodeService, QueueAdminApi {
                         new Result.Refused<>(Refusal.of(Reason.QUEUE_EXISTS, "queue \"" + queue + "\" exists already")
                                 .with("queue", queue)));
             } else {
-                edit(absent(queue, QueueSettings.NATIVE), new Edit(settings, topics, List.of(), true, false), done);
+                edit(absent(queue), new Edit(settings, topics, List.of(), true, false), done);
             }
         });
     }
@@ -87,18 +89,23 @@ public final class QueueAdmin implements NodeService, QueueAdminApi {
     public void alter(String queue, Edit edit, Consumer<Result<QueueDefinition>> answer) {
         serve(queue, edit.addTopics().size() + edit.removeTopics().size(), answer, done -> {
             if (edit.createIfAbsent() && known(queue).isEmpty()) {
-                edit(absent(queue, QueueSettings.DEFAULT), edit, done);
+                edit(absent(queue), edit, done);
             } else {
                 queues.find(queue).orRefuse(done, before -> edit(before, edit, done));
             }
         });
     }
 
-    private static QueueDefinition absent(String queue, QueueSettings defaults) {
-        return new QueueDefinition(queue, 0, 0, defaults, new TreeMap<>());
+    private static QueueDefinition absent(String queue) {
+        return new QueueDefinition(queue, 0, 0, QueueSettings.DEFAULT, new TreeMap<>());
     }
 
     private void edit(QueueDefinition before, Edit edit, Consumer<Result<QueueDefinition>> answer) {
+        Optional<Refusal> early = whyNotYet(edit.settings());
+        if (early.isPresent()) {
+            answer.accept(new Result.Refused<>(early.get()));
+            return;
+        }
         planner.edit(
                 before,
                 edit,
@@ -114,6 +121,13 @@ public final class QueueAdmin implements NodeService, QueueAdminApi {
                         store(change, stored -> answer.accept(stored.map(Optional::orElseThrow)));
                     }
                 }));
+    }
+
+    private Optional<Refusal> whyNotYet(Map<String, String> settings) {
+        return Stream.of(QueueSetting.HOLD_RECORDS.name(), QueueSetting.DEAD_RECORDS.name())
+                .filter(name -> !settings.getOrDefault(name, "").isEmpty())
+                .findFirst()
+                .flatMap(name -> node.metadata().whyNoQueuesWith(name));
     }
 
     @Override

@@ -91,6 +91,11 @@ final class QueueCopies implements QueueRegistry {
         return copies;
     }
 
+    @Override
+    public boolean holdsRecords(String queue) {
+        return queues.named(queue).map(found -> found.settings().holdsRecords()).orElse(true);
+    }
+
     private int roomOf(Pair pair) {
         return tuning().minRoom() + pair.extraRows();
     }
@@ -103,7 +108,7 @@ final class QueueCopies implements QueueRegistry {
                 settings.backoffMillis(),
                 settings.maxBackoffMillis(),
                 settings.isOrdered(),
-                settings.deadLetterTopic().isPresent());
+                settings.keepsDead());
     }
 
     /** Wakes the partitions whose queues have changed. */

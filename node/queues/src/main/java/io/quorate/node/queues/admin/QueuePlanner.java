@@ -57,8 +57,7 @@ record QueuePlanner(MetadataStateMachine registry, ConsumerGroups groups, Cluste
                                 () -> findStarts(
                                         before.name(),
                                         added.stream()
-                                                .map(topic ->
-                                                        startOf(before.name(), topic, OptionalInt.empty(), settings))
+                                                .map(topic -> startOf(topic, OptionalInt.empty(), settings))
                                                 .toList(),
                                         found -> answer.accept(found.map(starts -> new QueueChange.Define(
                                                 before.name(), before.version(), settings, removed, starts))))));
@@ -112,8 +111,7 @@ record QueuePlanner(MetadataStateMachine registry, ConsumerGroups groups, Cluste
             }
             List<Target> all = new ArrayList<>(targets);
             unnamed.forEach((topic, rest) -> rest.stream()
-                    .forEach(partition ->
-                            all.add(startOf(queue.name(), topic, OptionalInt.of(partition), queue.settings()))));
+                    .forEach(partition -> all.add(startOf(topic, OptionalInt.of(partition), queue.settings()))));
             return all;
         });
     }
@@ -124,14 +122,8 @@ record QueuePlanner(MetadataStateMachine registry, ConsumerGroups groups, Cluste
                 .toList();
     }
 
-    /** A topic that names the queue in {@code retention.queues} waits for it to finish all records, which Kafka's default would skip. */
-    private Target startOf(String queue, String topic, OptionalInt partition, QueueSettings settings) {
-        boolean isAwaited = registry.topic(topic)
-                .filter(found -> found.settings().retentionQueues().contains(queue))
-                .isPresent();
-        String start = isAwaited && !settings.given().containsKey(QueueSetting.START.name())
-                ? QueueSetting.EARLIEST
-                : settings.get(QueueSetting.START);
+    private Target startOf(String topic, OptionalInt partition, QueueSettings settings) {
+        String start = settings.get(QueueSetting.START);
         return switch (start) {
             case QueueSetting.EARLIEST -> new Target(topic, partition, To.START, 0);
             case QueueSetting.LATEST -> new Target(topic, partition, To.END, 0);

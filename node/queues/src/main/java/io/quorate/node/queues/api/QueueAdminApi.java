@@ -21,7 +21,7 @@ public interface QueueAdminApi extends ServiceApi<QueueAdminApi> {
      * @param settings as a user has written them; an empty text restores the default
      * @param addTopics they start by {@code share.auto.offset.reset}; those that the queue has stay as they are
      * @param removeTopics the queue forgets its progress in them
-     * @param createIfAbsent with Kafka's defaults
+     * @param createIfAbsent as Kafka's clients expect
      */
     record Edit(
             Map<String, String> settings,

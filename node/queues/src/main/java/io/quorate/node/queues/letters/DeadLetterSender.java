@@ -15,7 +15,6 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.cluster.service.NodeService;
-import io.quorate.node.queues.letters.LetterBatch.Form;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.queue.DeadRecords;
 import io.quorate.node.text.ShellWords;
@@ -47,6 +46,22 @@ public final class DeadLetterSender implements NodeService {
 
     private record Source(GroupName partition, String queue) {}
 
+    /**
+     * One read of dead records, with their letters.
+     *
+     * @param maxRecords 1 after a refusal as too large
+     * @param passed why the last record before the offset gets no letter. It stays in the queue, and holds up no other letter
+     */
+    private record Attempt(long fromOffset, int maxRecords, Optional<Refusal> passed) {
+        static final Attempt FIRST = new Attempt(0, MAX_RECORDS, Optional.empty());
+
+        Attempt afterTooLarge(DeadRecords dead, Refusal refusal) {
+            return dead.records().size() > 1
+                    ? new Attempt(fromOffset, 1, passed)
+                    : new Attempt(dead.records().getFirst().offset() + 1, MAX_RECORDS, Optional.of(refusal));
+        }
+    }
+
     private final NodeContext node;
     private final Set<Source> waiting = new LinkedHashSet<>();
     private final Set<Source> sending = new LinkedHashSet<>();
@@ -60,10 +75,18 @@ public final class DeadLetterSender implements NodeService {
         this.node = node;
         KIND.register(node.questions(), new LetterStore(node)::store);
         node.factory().reportDeadRecordsTo((partition, queue) -> {
-            if (waiting.add(new Source(partition, queue))) {
+            if (hasTopic(queue) && waiting.add(new Source(partition, queue))) {
                 node.loop().execute(this::sendSome);
             }
         });
+    }
+
+    private boolean hasTopic(String queue) {
+        return node.registry()
+                .queues()
+                .named(queue)
+                .flatMap(found -> found.settings().deadLetterTopic())
+                .isPresent();
     }
 
     /** Says why the last attempt to send these dead letters has failed; empty if it has not. */
@@ -94,21 +117,22 @@ public final class DeadLetterSender implements NodeService {
         for (Source source : next) {
             waiting.remove(source);
             sending.add(source);
-            send(source, Form.MANY);
+            send(source, Attempt.FIRST);
         }
     }
 
-    private void send(Source source, Form form) {
-        Consumer<Result<Boolean>> done = later(result -> onSent(source, form, result));
+    private void send(Source source, Attempt attempt) {
+        Consumer<Result<Boolean>> done = later(result -> onSent(source, attempt, result));
         node.registry().queues().find(source.queue()).orRefuse(done, queue -> targetOf(queue, source)
                 .orRefuse(done, target -> node.partitions()
                         .readDead(
                                 source.partition(),
                                 source.queue(),
-                                form == Form.MANY ? MAX_RECORDS : 1,
+                                attempt.fromOffset(),
+                                attempt.maxRecords(),
                                 MAX_BYTES,
                                 read -> read.orRefuse(
-                                        done, dead -> encode(source, form, queue.settings(), dead, target, done)))));
+                                        done, dead -> encode(source, attempt, queue.settings(), dead, target, done)))));
     }
 
     /** The letters of one partition keep their order, because they all go to one partition. */
@@ -139,7 +163,7 @@ public final class DeadLetterSender implements NodeService {
     /** @param done gets true if records were dropped */
     private void encode(
             Source source,
-            Form form,
+            Attempt attempt,
             QueueSettings settings,
             DeadRecords dead,
             GroupName target,
@@ -148,12 +172,12 @@ public final class DeadLetterSender implements NodeService {
             done.accept(new Result.Ok<>(false));
             return;
         }
-        LetterBatch letters = new LetterBatch(
-                source.partition(), source.queue(), form, node.time().millis());
+        LetterBatch letters =
+                new LetterBatch(source.partition(), source.queue(), node.time().millis());
         Consumer<Result<StoredLetters>> onStored = later(stored -> {
-            if (stored.isRefusedAs(Reason.RECORD_TOO_LARGE) && form == Form.ALONE) {
-                // A new read might begin with another record, which fits.
-                encode(source, Form.BARE, settings, dead, target, done);
+            if (stored instanceof Result.Refused<StoredLetters>(Refusal refusal)
+                    && refusal.reason() == Reason.RECORD_TOO_LARGE) {
+                send(source, attempt.afterTooLarge(dead, refusal));
             } else {
                 stored.orRefuse(done, committed -> drop(source, withLetters(dead, committed), done));
             }
@@ -221,15 +245,11 @@ public final class DeadLetterSender implements NodeService {
         node.partitions().dropDead(source.partition(), source.queue(), dead.epoch(), offsetsOf(dead), done);
     }
 
-    private void onSent(Source source, Form form, Result<Boolean> result) {
-        if (result.isRefusedAs(Reason.RECORD_TOO_LARGE) && form == Form.MANY) {
-            send(source, Form.ALONE);
-            return;
-        }
+    private void onSent(Source source, Attempt attempt, Result<Boolean> result) {
         sending.remove(source);
         result.ifOkOrElse(
                 dropped -> {
-                    stuck.remove(source);
+                    attempt.passed().ifPresentOrElse(refusal -> stuck.put(source, refusal), () -> stuck.remove(source));
                     if (dropped) {
                         waiting.add(source);
                     }

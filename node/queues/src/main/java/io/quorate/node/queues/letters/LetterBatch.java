@@ -13,7 +13,6 @@ import io.quorate.node.replication.queue.DeadRecords;
 import io.quorate.wire.BatchCompressor;
 import io.quorate.wire.BatchHeader;
 import io.quorate.wire.CodecUnavailableException;
-import io.quorate.wire.Compression;
 import io.quorate.wire.InvalidBatchException;
 import io.quorate.wire.RecordBatch;
 import io.quorate.wire.RecordBatchBuilder;
@@ -30,31 +29,27 @@ import java.util.List;
  *
  * @param nowMillis the time of a letter without its record
  */
-record LetterBatch(GroupName source, String queue, Form form, long nowMillis) {
-    /** After a refusal as too large, the sender tries the next form. */
-    enum Form {
-        MANY,
-        /** One letter, compressed: its record may have fitted its own topic only that way. */
-        ALONE,
-        /** One letter without its record. */
-        BARE
-    }
-
+record LetterBatch(GroupName source, String queue, long nowMillis) {
     private static final String NOT_COPIED = "the record was not copied; ";
 
-    /** @param copiesRecords false: no letter has its record */
+    /**
+     * Refuses with RECORD_TOO_LARGE if no batch can hold the letters. A letter without its record would let retention delete the only copy.
+     *
+     * @param copiesRecords false: no letter has its record
+     */
     Result<ByteString> encode(DeadRecords dead, boolean copiesRecords) {
-        RecordBatchBuilder letters = RecordBatchBuilder.version2(
-                BatchHeader.BYTES, form == Form.MANY ? BatchCompressor.NONE : new BatchCompressor(Compression.GZIP));
+        RecordBatchBuilder letters = RecordBatchBuilder.version2(BatchHeader.BYTES, BatchCompressor.NONE);
         Deque<DeadRecords.Dead> left = new ArrayDeque<>(dead.records());
         try {
-            for (StoredBatch batch : copiesRecords && form != Form.BARE ? dead.batches() : List.<StoredBatch>of()) {
+            for (StoredBatch batch : copiesRecords ? dead.batches() : List.<StoredBatch>of()) {
                 RecordCursor record = batch.open().cursor();
                 while (record.next()) {
                     while (left.element().offset() < record.offset()) {
                         addBare(letters, left.remove());
                     }
-                    addCopy(letters, left.remove(), record);
+                    if (!addCopy(letters, left.remove(), record)) {
+                        return tooLarge(dead, RecordBatch.MAX_HEADERS + " headers");
+                    }
                 }
             }
         } catch (InvalidBatchException | CodecUnavailableException failure) {
@@ -63,24 +58,32 @@ record LetterBatch(GroupName source, String queue, Form form, long nowMillis) {
         }
         left.forEach(each -> addBare(letters, each));
         if (letters.sizeBytes() > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
-            return new Result.Refused<>(
-                    Refusal.of(Reason.RECORD_TOO_LARGE, "the dead letters are larger than any batch"));
+            return tooLarge(dead, RecordBatch.MAX_UNCOMPRESSED_BYTES + " bytes");
         }
         return new Result.Ok<>(letters.buildView(0, 0, 0));
     }
 
-    private void addCopy(RecordBatchBuilder letters, DeadRecords.Dead dead, RecordCursor record) {
+    private Result<ByteString> tooLarge(DeadRecords dead, String limit) {
+        return new Result.Refused<>(Refusal.of(
+                Reason.RECORD_TOO_LARGE,
+                source.topic() + "/" + source.partition() + "@"
+                        + dead.records().getFirst().offset() + " stays in the queue, because its letter would exceed "
+                        + limit));
+    }
+
+    /** Returns false if the letter would have too many headers. */
+    private boolean addCopy(RecordBatchBuilder letters, DeadRecords.Dead dead, RecordCursor record) {
         List<RecordHeader> headers = new ArrayList<>(record.headers());
         headers.addAll(headersOf(dead, causeOf(dead)));
         if (headers.size() > RecordBatch.MAX_HEADERS) {
-            addBare(letters, dead);
-        } else {
-            letters.append(
-                    Math.max(0, record.timestamp()),
-                    record.hasKey() ? record.key() : null,
-                    record.hasValue() ? record.value() : null,
-                    headers);
+            return false;
         }
+        letters.append(
+                Math.max(0, record.timestamp()),
+                record.hasKey() ? record.key() : null,
+                record.hasValue() ? record.value() : null,
+                headers);
+        return true;
     }
 
     private void addBare(RecordBatchBuilder letters, DeadRecords.Dead dead) {

@@ -13,13 +13,12 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Appends the dead letters of any node, under the limits of an ordinary append. A sender repeats a question whose answer is late. So
+ * Appends the dead letters of any node. A sender repeats a question whose answer is late. So
  * the store remembers the last batch of each source, and does not append its letters again. Event loop only.
  */
 final class LetterStore {
@@ -50,7 +49,7 @@ final class LetterStore {
         } else {
             node.registry()
                     .nameOf(letters.getGroupId())
-                    .map(partition -> node.partitions().openAppend(partition, OptionalLong.empty(), null))
+                    .map(partition -> node.partitions().openLetters(partition))
                     .orElseGet(() -> Attempts.later(
                             "node " + node.self().value() + " does not know the dead-letter topic at the moment"))
                     .orRefuse(answer, target -> {

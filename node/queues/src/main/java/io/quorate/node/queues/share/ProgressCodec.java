@@ -55,8 +55,8 @@ final class ProgressCodec {
         for (QueueFigures figures : all) {
             if (figures.queue().equals(queue)) {
                 return new Result.Ok<>(ShareProgressResponse.newBuilder()
-                        .setFirstUnfinished(figures.firstUnfinished())
-                        .setLag(figures.lag())
+                        .setFirstUnfinished(figures.firstAlive())
+                        .setLag(figures.lag() - figures.dead())
                         .build());
             }
         }

@@ -14,6 +14,7 @@ import io.quorate.node.cluster.diagnosis.Finding.Severity;
 import io.quorate.node.cluster.diagnosis.Findings;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.inspection.DiagnosisCodec;
+import io.quorate.node.text.ByteSize;
 import io.quorate.node.text.ShellWords;
 import io.quorate.node.text.TimeSpan;
 import io.quorate.v1.Health;
@@ -64,6 +65,11 @@ final class QueueDiagnosis {
 
         String waited() {
             return "records in " + names() + " have waited for up to " + TimeSpan.age(waitOf(worst()));
+        }
+
+        /** The oldest record that is not dead. A node of an older release does not tell it. */
+        String firstAlive() {
+            return nameOf(worst()) + "@" + Math.max(reports.get(0).getFirstAlive(), worst().getFirstUnfinishedOffset());
         }
 
         String oldestRecord() {
@@ -131,6 +137,7 @@ final class QueueDiagnosis {
         addLosses();
         addUnknown();
         addDeadRecords();
+        addHeldSpace();
         addRoom();
         addHeldRecords();
         addSkippedRecords();
@@ -197,10 +204,14 @@ final class QueueDiagnosis {
                             ago < RECENT_LOSS_MILLIS ? Severity.WARNING : Severity.INFO,
                             "retention or a trim has deleted " + count(total.getLost(), "unfinished record") + " in "
                                     + some.names() + ", last " + TimeSpan.age(ago) + " ago",
-                            "append these jobs again, and raise the retention of "
-                                    + some.worst().getTopic());
+                            "append these jobs again"
+                                    + (settings.holdsRecords()
+                                            ? ""
+                                            : "; " + set(QueueSetting.HOLD_RECORDS, "true") + " makes retention wait"));
                 });
-        select(at -> at.getStatus().getRetentionUsed() >= NEAR, QueuePartitionStatus::getRetentionUsed)
+        select(
+                        at -> !settings.holdsRecords() && at.getStatus().getRetentionUsed() >= NEAR,
+                        QueuePartitionStatus::getRetentionUsed)
                 .ifPresent(some -> add(
                         Cause.RETENTION_NEAR,
                         Severity.WARNING,
@@ -209,6 +220,30 @@ final class QueueDiagnosis {
                         "add workers, or raise the retention, which `quorate topic describe "
                                 + ShellWords.name(some.worst().getTopic())
                                 + "` shows; it also deletes delayed records"));
+    }
+
+    private void addHeldSpace() {
+        String optOut = "; " + set(QueueSetting.HOLD_RECORDS, "false") + " lets unfinished records be deleted";
+        select(at -> at.getHeldBytes() > 0, at -> at.getCounts().getOldestAgeMs())
+                .ifPresent(some -> add(
+                        Cause.QUEUE_HOLDS_SPACE,
+                        Severity.WARNING,
+                        "the queue holds back "
+                                + ByteSize.formatRounded(some.reports().stream()
+                                        .mapToLong(QueueReport::getHeldBytes)
+                                        .sum())
+                                + " in " + some.names() + ": retention and compaction wait for " + some.oldestRecord()
+                                + ", which is not finished",
+                        "let workers finish the records, or delete the queue if nobody needs it"
+                                + (settings.holdsRecords() ? optOut : "")));
+    }
+
+    private String set(QueueSetting<?> setting, String value) {
+        return alter("--set " + setting.name() + "=" + value);
+    }
+
+    private String alter(String options) {
+        return "`quorate queue alter " + ShellWords.name(measured.queue().name(), options) + "`";
     }
 
     private void addSkippedRecords() {
@@ -241,8 +276,15 @@ final class QueueDiagnosis {
                         "the leaders keep trying; the topic must exist, have " + TopicSetting.TAKES_DEAD_LETTERS.name()
                                 + "=true, and take appends, which `quorate explain " + ShellWords.name(topic)
                                 + "` checks")));
-        String keep = "`quorate queue alter " + ShellWords.name(measured.queue().name(), "--dead-letters TOPIC")
-                + "` sets failing records aside";
+        where(at -> settings.deadLetterTopic().isEmpty() && at.getCounts().getUnsentDeadLetters() > 0)
+                .ifPresent(some -> add(
+                        Cause.DEAD_RECORDS_KEPT,
+                        Severity.WARNING,
+                        "the queue keeps " + count(total.getUnsentDeadLetters(), "dead record") + " in " + some.names()
+                                + ", because it has no dead-letter topic",
+                        alter("--dead-letters TOPIC") + " moves them there, where you can list and resend them; "
+                                + set(QueueSetting.DEAD_RECORDS, "drop") + " drops them, and all later ones"));
+        String keep = alter("--dead-letters TOPIC") + " sets failing records aside";
         if (total.getDiscarded() > 0) {
             add(
                     Cause.RECORDS_DISCARDED,
@@ -256,9 +298,9 @@ final class QueueDiagnosis {
                 .ifPresent(some -> add(
                         Cause.RECORD_KEEPS_FAILING,
                         Severity.WARNING,
-                        some.oldestRecord() + " has been delivered "
+                        some.firstAlive() + " has been delivered "
                                 + some.worst().getFirstDeliveries() + " times, and no limit ends that",
-                        "`quorate read " + ShellWords.name(some.oldestRecord(), "-n 1")
+                        "`quorate read " + ShellWords.name(some.firstAlive(), "-n 1")
                                 + "` shows it; let a worker reject it"
                                 + (settings.deadLetterTopic().isEmpty() ? ", or " + keep : "")));
     }
@@ -342,9 +384,9 @@ final class QueueDiagnosis {
                         "start a worker, and check that it may read both the queue and the topic"));
     }
 
-    /** An old record that is scheduled may be on time. */
+    /** An old record that is scheduled may be on time, and a dead one holds up no key. */
     private static boolean isOverdue(QueueCounts counts) {
-        return counts.getDelayed() == 0 && counts.getOldestAgeMs() >= LONG_MILLIS;
+        return counts.getDelayed() + counts.getUnsentDeadLetters() == 0 && counts.getOldestAgeMs() >= LONG_MILLIS;
     }
 
     private static Severity byWait(Some some) {

@@ -72,7 +72,7 @@ final class QueueMetrics {
                         QueueCounts::getDelayed),
                 metrics.sum(
                         "quorate_queue_unsent_dead_letters",
-                        "Dead records whose dead letter is not stored yet.",
+                        "Dead records that are still in the queue, and have no dead letter.",
                         QueueCounts::getUnsentDeadLetters),
                 metrics.sum(
                         "quorate_queue_dead_records",
@@ -107,7 +107,7 @@ final class QueueMetrics {
                         at -> at.getCounts().getLongestWaitMs() / 1e3),
                 metrics.max(
                         "quorate_queue_retention_used_ratio",
-                        "The part of its topic's retention that the oldest unfinished record has used. From 1 on it may be deleted.",
+                        "The part of its topic's retention that the oldest unfinished record has used. From 1 on, retention waits for it, or may delete it if the queue does not hold records.",
                         QueuePartitionStatus::hasRetentionUsed,
                         QueuePartitionStatus::getRetentionUsed));
     }

@@ -7,6 +7,7 @@ import io.quorate.internal.v1.QueueReport;
 import io.quorate.internal.v1.ReportRequest;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.api.ClusterView.SpaceLevel;
 import io.quorate.node.api.OwnView;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.queue.QueueCatalog;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -44,11 +46,35 @@ public final class QueueReporter implements ReportingService {
 
     private static final int REFUSAL_CHARS = 200;
 
+    /** Compaction and {@code retention.queues} always wait for a backlog. While there is room, only one of this age and size is reported. */
+    private static final long HELD_MILLIS = TimeUnit.HOURS.toMillis(1);
+
+    private static final long HELD_BYTES = 256 << 20;
+
     /** One queue in one partition, with the name that its report lacks. */
     record Led(String queue, QueueReport report) {}
 
-    /** @param bytes those of the log from the first unfinished record on; 0 without a retention by size */
-    private record Sample(long groupId, long generation, QueueFigures figures, Retention retention, long bytes) {
+    /**
+     * @param isLinked whether the topic is the copy of a link. It then has neither workers nor a retention of its own
+     * @param bytes those of the log from the first unfinished record on
+     */
+    private record Sample(
+            long groupId, long generation, QueueFigures figures, TopicState topic, boolean isLinked, long bytes) {
+        Retention retention() {
+            return isLinked ? new Retention(0, 0) : Retention.of(topic.settings());
+        }
+
+        /** Whether the topic deletes records as soon as this queue has finished them. */
+        boolean trimsFinished() {
+            return !isLinked && topic.settings().retentionQueues().contains(figures.queue());
+        }
+
+        /** Whether records would go whatever their age and size, if no queue held them. */
+        boolean isCleaned() {
+            return topic.settings().isCompacted()
+                    || (!isLinked && !topic.settings().retentionQueues().isEmpty());
+        }
+
         Optional<Place> oldest() {
             return placeIf(figures.lag() > 0, figures.firstUnfinished());
         }
@@ -152,13 +178,11 @@ public final class QueueReporter implements ReportingService {
             return;
         }
         long generation = node.reports().log(groupId).orElseThrow().generation();
-        Retention retention = Retention.of(topic.get().settings());
+        boolean isLinked = node.registry().links().isLinked(topic.get().name());
         for (QueueFigures figures : led) {
             if (name.isEmpty() || figures.queue().equals(name)) {
-                long bytes = retention.bytes() > 0 && figures.lag() > 0
-                        ? node.reports().bytesFrom(groupId, figures.firstUnfinished())
-                        : 0;
-                samples.add(new Sample(groupId, generation, figures, retention, bytes));
+                long bytes = figures.lag() > 0 ? node.reports().bytesFrom(groupId, figures.firstUnfinished()) : 0;
+                samples.add(new Sample(groupId, generation, figures, topic.get(), isLinked, bytes));
             }
         }
     }
@@ -173,12 +197,14 @@ public final class QueueReporter implements ReportingService {
                     ratio(sample.bytes(), sample.retention().bytes())));
         });
         long waitOfRows = figures.oldestMillis() == 0 ? 0 : since(figures.oldestMillis());
-        ageOf(sample.unread(), appended)
-                .ifPresent(age -> status.getCountsBuilder().setLongestWaitMs(Math.max(age, waitOfRows)));
+        ageOf(sample.unread(), appended).ifPresent(age -> status.getCountsBuilder()
+                .setLongestWaitMs(sample.isLinked() ? 0 : Math.max(age, waitOfRows)));
         QueueReport.Builder report = QueueReport.newBuilder()
                 .setGroupId(sample.groupId())
                 .setEpoch(figures.epoch())
                 .setGeneration(sample.generation())
+                .setFirstAlive(figures.firstAlive())
+                .setHeldBytes(holdsSpace(sample, status) ? sample.bytes() : 0)
                 .setStatus(status);
         letterRefusals
                 .apply(sample.groupId(), figures.queue())
@@ -193,10 +219,32 @@ public final class QueueReporter implements ReportingService {
                 .ifPresent(bound -> report.setRoomLimit(bound.advice().get()));
         node.reports()
                 .skippedUntil(sample.groupId(), figures.queue(), figures.epoch())
-                .filter(start -> topicOf(sample.groupId()).stream()
-                        .anyMatch(topic -> topic.settings().retentionQueues().contains(figures.queue())))
+                .filter(start -> sample.trimsFinished())
                 .ifPresent(report::setSkippedUntil);
         return new Led(figures.queue(), report.build());
+    }
+
+    private boolean holdsSpace(Sample sample, QueuePartitionStatus.Builder status) {
+        boolean holds = node.registry()
+                .queues()
+                .named(sample.figures().queue())
+                .filter(queue -> queue.settings().holdsRecords())
+                .isPresent();
+        if (holds && status.getRetentionUsed() >= 1) {
+            return true;
+        }
+        boolean isMuch = status.getCounts().getOldestAgeMs() >= HELD_MILLIS && sample.bytes() >= HELD_BYTES;
+        return (sample.trimsFinished() || (holds && sample.isCleaned())) && (isMuch || lacksRoom(sample.topic()));
+    }
+
+    private boolean lacksRoom(TopicState topic) {
+        return node.disk().space().level() != SpaceLevel.PLENTY
+                || node.registry()
+                        .access()
+                        .namespaces()
+                        .of(topic.name())
+                        .filter(row -> row.full())
+                        .isPresent();
     }
 
     private Optional<TopicState> topicOf(long groupId) {

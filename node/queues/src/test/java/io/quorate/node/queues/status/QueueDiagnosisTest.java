@@ -105,7 +105,7 @@ class QueueDiagnosisTest {
                 "mail",
                 1,
                 1,
-                QueueSettings.NATIVE,
+                QueueSettings.DEFAULT,
                 new TreeMap<>(Map.of("jobs", List.of(new QueueDefinition.Pair(1, EPOCH, 0, 0, 0, 0)))));
         List<NodeReport> nodes = Stream.of(reports)
                 .map(report -> NodeReport.newBuilder().addQueues(report).build())

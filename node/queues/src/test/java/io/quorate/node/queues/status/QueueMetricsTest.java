@@ -38,7 +38,7 @@ class QueueMetricsTest {
     }
 
     private static List<Double> values(String metric, QueuePartitionStatus... partitions) {
-        QueueDefinition queue = new QueueDefinition("mail", 1, 1, QueueSettings.NATIVE, new TreeMap<>());
+        QueueDefinition queue = new QueueDefinition("mail", 1, 1, QueueSettings.DEFAULT, new TreeMap<>());
         List<QueueReporter.Led> led = Stream.of(partitions)
                 .map(at -> new QueueReporter.Led(
                         "mail", QueueReport.newBuilder().setStatus(at).build()))

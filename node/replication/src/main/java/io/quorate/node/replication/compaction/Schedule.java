@@ -58,8 +58,9 @@ record Schedule(Compaction settings, long earliestMillis, long graceFromMillis) 
      *
      * @param fromOffset earlier records are packed or trimmed
      * @param snapshotIndex a pack ends at a snapshot, so later entries must wait
+     * @param heldOffset a queue needs the records from here on, so they wait for as long as the maximum lag allows
      */
-    List<SegmentInfo> packable(List<SegmentInfo> segments, long fromOffset, long snapshotIndex) {
+    List<SegmentInfo> packable(List<SegmentInfo> segments, long fromOffset, long snapshotIndex, long heldOffset) {
         long[] newest = Retention.newestMillis(segments, earliestMillis);
         List<SegmentInfo> found = new ArrayList<>();
         for (int at = 0; at < segments.size(); at++) {
@@ -68,12 +69,24 @@ record Schedule(Compaction settings, long earliestMillis, long graceFromMillis) 
                 continue;
             }
             boolean isOld = settings.minLagMillis() == 0 || isOlder(newest[at], settings.minLagMillis());
-            if (!segment.isSealed() || segment.lastIndex() > snapshotIndex || !isOld) {
+            boolean isHeld = segment.nextOffset() > heldOffset && !mustErase(newest[at]);
+            if (!segment.isSealed() || segment.lastIndex() > snapshotIndex || !isOld || isHeld) {
                 break;
             }
             found.add(segment);
         }
         return found;
+    }
+
+    /** Whether a segment must be packed now, so that its oldest record is swept in time. That is one eighth older than the newest. */
+    private boolean mustErase(long newestMillis) {
+        long ageMillis = settings.minLagMillis() + slackMillis() / 2 - slackMillis() / SEGMENTS_PER_LAG;
+        return settings.erases() && (isOlder(newestMillis, ageMillis) || isFuture(newestMillis));
+    }
+
+    /** Whether sweeps wait for a queue that was started or reset within the base. They do not if values must be erased. */
+    boolean waitsForQueue(Manifest manifest, long heldOffset) {
+        return heldOffset < manifest.floor() && !settings.erases();
     }
 
     /** False while a pack is younger than the minimum lag, which may have been raised since it was made. */

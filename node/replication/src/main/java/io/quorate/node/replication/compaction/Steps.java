@@ -229,15 +229,17 @@ final class Steps {
     private Optional<Work> nextInRound(Schedule schedule, Manifest manifest) {
         long from = Math.max(manifest.floor(), replica.lowWatermark());
         long stable = partition.log().stableOffset();
-        List<SegmentInfo> segments =
-                schedule
-                        .packable(
-                                replica.store().segments(),
-                                from,
-                                replica.upkeep().snapshotIndex())
-                        .stream()
-                        .takeWhile(segment -> segment.nextOffset() <= stable)
-                        .toList();
+        long held = partition.heldOffset();
+        List<SegmentInfo> segments = schedule
+                .packable(
+                        replica.store().segments(),
+                        from,
+                        replica.upkeep().snapshotIndex(),
+                        // A member that has lost its base needs another with that floor.
+                        Math.max(held, members.highestDamagedFloor()))
+                .stream()
+                .takeWhile(segment -> segment.nextOffset() <= stable)
+                .toList();
         boolean isPacking = !segments.isEmpty() && (packUntil < 0 || from < packUntil);
         long segmentBytes = segments.stream().mapToLong(SegmentInfo::bytes).sum();
         boolean canPack = !segments.isEmpty() && hasRow(manifest) && hasRoom(segmentBytes);
@@ -250,6 +252,7 @@ final class Steps {
         if (!(isPacking && canPack)
                 && canRead
                 && isDue
+                && !schedule.waitsForQueue(manifest, held)
                 && hasRoomForSweep(manifest)
                 && verbatim.stream().allMatch(pack -> hasRoomForIndex(manifest, pack))) {
             if (members.farBehind().isEmpty()) {
@@ -407,6 +410,8 @@ final class Steps {
                     } else if (outcome == Outcome.HELD
                             && mayWork()
                             && settings.get().equals(Optional.of(begunWith))
+                            && !new Schedule(begunWith, time)
+                                    .waitsForQueue(replica.base().manifest(), partition.heldOffset())
                             && hasRoomForSweep(replica.base().manifest())) {
                         sweepOn(sweep, shelf, bytesBefore, begunWith, onFinished);
                         return;

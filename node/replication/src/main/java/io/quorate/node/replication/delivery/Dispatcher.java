@@ -158,8 +158,11 @@ public final class Dispatcher {
         return true;
     }
 
-    public void readDead(int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer) {
-        enqueue(deadReads, mayWait -> tryReadDead(new Selection(maxRecords, maxBytes, false), mayWait, answer), answer);
+    public void readDead(long fromOffset, int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer) {
+        enqueue(
+                deadReads,
+                mayWait -> tryReadDead(fromOffset, new Selection(maxRecords, maxBytes, false), mayWait, answer),
+                answer);
     }
 
     public void dropDead(long epoch, List<Long> offsets, Consumer<Result<Boolean>> answer) {
@@ -251,12 +254,13 @@ public final class Dispatcher {
         term.loop().execute(this::step);
     }
 
-    private boolean tryReadDead(Selection selection, boolean mayWait, Consumer<Result<DeadRecords>> answer) {
-        picker.pickDead(selection);
+    private boolean tryReadDead(
+            long fromOffset, Selection selection, boolean mayWait, Consumer<Result<DeadRecords>> answer) {
+        picker.pickDead(fromOffset, selection);
         if (selection.isEmpty() && mayWait && picker.isSearchingDead()) {
             return false;
         }
-        Optional<Refusal> failure = picker.failureOfDead();
+        Optional<Refusal> failure = picker.failureOfDead(fromOffset);
         if (selection.isEmpty() && failure.isPresent()) {
             later(answer, new Result.Refused<>(failure.get()));
             return true;
@@ -328,7 +332,12 @@ public final class Dispatcher {
             state.renewAll();
         }
         state.passTime();
-        state.trim(term.log().startOffset());
+        if (term.partition().followsLink()) {
+            // The source has deleted these records, and only its queue knows whether they were finished.
+            state.forgetBelow(term.log().startOffset());
+        } else {
+            state.trim(term.log().startOffset());
+        }
         picker.beginTurn();
         serve(deadReads);
         serve(locks);
@@ -429,12 +438,13 @@ public final class Dispatcher {
     QueueFigures figures() {
         RowIndex rows = state.rows();
         int ready = rows.ready.size() + rows.cold.size();
-        Row first = rows.all.first();
+        Row first = rows.all.at(state.firstAlive());
         Row nextDue = rows.delayed.first();
         return new QueueFigures(
                 state.copy().queue(),
                 state.copy().epoch(),
                 state.firstUnfinished(),
+                state.firstAlive(),
                 state.cursor(),
                 term.log().stableOffset(),
                 term.log().endOffset(),

@@ -40,6 +40,7 @@ final class LedQueues {
     private @Nullable List<Breaks.Place> breaks;
 
     private boolean isFindingBreaks;
+    private long startOffset;
     private long stableOffset;
     private long nextTrimMillis;
 
@@ -142,7 +143,7 @@ final class LedQueues {
         return start;
     }
 
-    private static boolean startsBeforeBreak(QueueCopy copy, long generation) {
+    static boolean startsBeforeBreak(QueueCopy copy, long generation) {
         return copy.startGeneration() > 0 && Breaks.lieBetween(copy.startGeneration(), generation);
     }
 
@@ -186,6 +187,13 @@ final class LedQueues {
     // ---- events
 
     void onApplied() {
+        if (startOffset != term.log().startOffset()) {
+            startOffset = term.log().startOffset();
+            if (term.partition().followsLink()) {
+                // After a promotion, this trim would look like a loss.
+                queues.values().forEach(Dispatcher::step);
+            }
+        }
         if (stableOffset != term.log().stableOffset()) {
             stableOffset = term.log().stableOffset();
             queues.values().forEach(Dispatcher::onNewRecords);
@@ -203,9 +211,10 @@ final class LedQueues {
         }
     }
 
-    /** Trims the records that all these queues have finished. A trim to the end seals a segment, so trims keep a distance unless they free one. */
+    /** Trims the records that all these queues have finished, and that no other one holds. A trim to the end seals a segment, so trims keep a distance unless they free one. */
     void trimFinished(List<String> names) {
-        long offset = names.stream().mapToLong(this::finishedOffset).min().orElse(0);
+        long named = names.stream().mapToLong(this::finishedOffset).min().orElse(0);
+        long offset = Math.min(named, term.partition().heldOffset());
         if (offset > term.log().startOffset() && (term.monotonicMillis() >= nextTrimMillis || freesSegment(offset))) {
             nextTrimMillis = term.monotonicMillis() + term.tuning().patienceMillis();
             term.partition().trim(offset, trimmed -> {});

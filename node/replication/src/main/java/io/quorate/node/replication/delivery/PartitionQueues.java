@@ -5,7 +5,10 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.partition.PartitionReplica;
+import io.quorate.node.replication.queue.QueueCopy;
 import io.quorate.node.replication.queue.QueueFigures;
+import io.quorate.node.replication.queue.QueueRegistry;
+import io.quorate.node.replication.queue.QueueTable;
 import io.quorate.node.replication.replica.Replica;
 import java.util.List;
 import java.util.Optional;
@@ -75,6 +78,38 @@ public final class PartitionQueues implements PartitionReplica.Observer {
         if (led != null && partition.replica().isReadyLeader()) {
             led.trimFinished(settings.retentionQueues());
         }
+    }
+
+    /** Only committed progress counts, because a trim can overtake the leader's changes. */
+    @Override
+    public long heldOffset() {
+        QueueRegistry registry = node.registry();
+        QueueTable table = partition.queues();
+        List<QueueCopy> defined = registry.queuesOf(partition.name());
+        // After a start or an election, the log may know queues that this node's registry lacks.
+        boolean isBehind = table.version().isAfter(registry.version());
+        long held = Long.MAX_VALUE;
+        for (QueueTable.Progress applied : table.queues()) {
+            String name = applied.copy().queue();
+            if (registry.holdsRecords(name)
+                    && (isBehind
+                            || defined.stream().anyMatch(copy -> copy.queue().equals(name)))) {
+                held = Math.min(held, applied.firstUnfinished());
+            }
+        }
+        for (QueueCopy copy : defined) {
+            if (registry.holdsRecords(copy.queue())
+                    && !isBehind
+                    && table.find(copy.queue(), copy.epoch()).isEmpty()) {
+                held = Math.min(held, earliestStart(copy));
+            }
+        }
+        return held;
+    }
+
+    /** For a queue or a reset that is not in the log yet. A break moves its start back. */
+    private long earliestStart(QueueCopy copy) {
+        return LedQueues.startsBeforeBreak(copy, partition.replica().core().term()) ? 0 : copy.startOffset();
     }
 
     @Override

@@ -101,8 +101,8 @@ final class Picker {
         return row == null ? Optional.empty() : reader.failureAt(row.offset());
     }
 
-    Optional<Refusal> failureOfDead() {
-        return failureOf(rows.dead.first(), deadReader);
+    Optional<Refusal> failureOfDead(long fromOffset) {
+        return failureOf(rows.dead.from(fromOffset), deadReader);
     }
 
     /** @param lock must lock each chosen row at once, so that the next one sees its key and its room as taken */
@@ -234,8 +234,8 @@ final class Picker {
         return one == null || (other != null && other.row().millis() < one.row().millis()) ? other : one;
     }
 
-    void pickDead(Selection selection) {
-        for (Row row = rows.dead.first(); row != null && selection.missing() > 0; row = rows.dead.after(row)) {
+    void pickDead(long fromOffset, Selection selection) {
+        for (Row row = rows.dead.from(fromOffset); row != null && selection.missing() > 0; row = rows.dead.after(row)) {
             if (row.state() == Row.State.UNDECODABLE) {
                 selection.addUndecodable(row);
                 continue;

@@ -40,6 +40,9 @@ final class QueueState {
     private final Time time;
     private QueueCopy copy;
     private long cursor;
+    /** The last result of {@link #firstAlive}, which spares it a walk through all dead rows. */
+    private long aliveFrom;
+
     private int lockCount;
     /** The cluster's time at the last {@link #passTime}. */
     private long lastMillis = Long.MAX_VALUE;
@@ -114,6 +117,16 @@ final class QueueState {
     long firstUnfinished() {
         Row first = rows.all.first();
         return first == null ? cursor : first.offset();
+    }
+
+    /** All records below this offset are finished or dead. */
+    long firstAlive() {
+        Row row = rows.all.from(aliveFrom);
+        while (row != null && row.isDead()) {
+            row = rows.all.after(row);
+        }
+        aliveFrom = row == null ? cursor : row.offset();
+        return aliveFrom;
     }
 
     boolean hasRoom() {
@@ -274,8 +287,17 @@ final class QueueState {
 
     // ---- records that leave without a worker
 
-    /** Counts the unfinished records below the start of the log as lost. A locked one stays, because its worker has it. */
+    /** Counts the unfinished records below the start of the log as lost. */
     void trim(long startOffset) {
+        long count = forgetBelow(startOffset);
+        if (count > 0) {
+            lost += count;
+            lastLossMillis = time.millis();
+        }
+    }
+
+    /** Drops the records below the start of the log, and returns their number. A locked one stays, because its worker has it. */
+    long forgetBelow(long startOffset) {
         long count = Math.max(0, startOffset - cursor);
         skipTo(startOffset);
         for (Row row = rows.all.first(); row != null && row.offset() < startOffset; row = rows.all.after(row)) {
@@ -284,10 +306,7 @@ final class QueueState {
                 finish(row);
             }
         }
-        if (count > 0) {
-            lost += count;
-            lastLossMillis = time.millis();
-        }
+        return count;
     }
 
     /** Drops a row whose record compaction has replaced, or a dead one that gets no letter. */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A leader's rows of one queue, sorted by what they wait for. A waiting row behind an earlier one with its key is <em>blocked</em>,
- * and is neither ready nor delayed. Other classes only read the sets.
+ * and is neither ready nor delayed. A dead row blocks none, because it may stay for long. Other classes only read the sets.
  */
 final class RowIndex {
     final RowSet all = new RowSet(Order.OFFSET);
@@ -27,19 +27,25 @@ final class RowIndex {
         if (old != null) {
             unlist(old);
         }
-        if (row.key() != 0) {
+        if (row.isDead()) {
+            freeKey(row);
+        } else if (row.key() != 0) {
             keyed.put(row);
         }
         list(row);
     }
 
     void remove(Row row) {
-        boolean wasBlocked = isBlocked(row);
         all.remove(row);
-        keyed.remove(row);
         unlist(row);
+        freeKey(row);
+    }
+
+    private void freeKey(Row row) {
+        Row first = firstWith(row.key());
+        keyed.remove(row);
         Row next = firstWith(row.key());
-        if (next != null && !wasBlocked) {
+        if (first != null && first.offset() == row.offset() && next != null) {
             list(next);
         }
     }

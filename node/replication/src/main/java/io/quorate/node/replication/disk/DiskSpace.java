@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *                                                                            │ ¾ of it: followers take no records
  * </pre>
  *
- * <p>The space below the critical watermark is reserved for votes, the registry, trims, and records that leaders have
+ * <p>The space below the critical watermark is reserved for votes, the registry, trims, queues with their dead letters, and records that leaders have
  * already accepted. The level improves only well above its watermark, so that it does not flap. A disk without a
  * free inode is FULL, however many bytes it has.
  *
@@ -131,6 +131,11 @@ public final class DiskSpace {
         // Half of the reserve must stay free. Stop well above that, because the last message, a new segment and its
         // index still need room.
         return isFull() && freeBytes() - stepBytes < limits.criticalFreeBytes() / 4 * 3;
+    }
+
+    /** Whether dead letters of this size fit. They leave half of the room above {@link #isExhausted} to the entries of queues. */
+    public boolean hasRoomForLetters(long bytes) {
+        return !isFull() || freeBytes() - stepBytes - bytes >= limits.criticalFreeBytes() / 8 * 7;
     }
 
     public long requiredBytes() {

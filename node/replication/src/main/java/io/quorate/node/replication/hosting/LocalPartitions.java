@@ -135,8 +135,18 @@ public record LocalPartitions(LocalReplicas replicas, LatestValues values) imple
 
     @Override
     public void readDead(
-            GroupName name, String queue, int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer) {
-        askQueue(name, queue, answer, found -> found.readDead(maxRecords, maxBytes, answer));
+            GroupName name,
+            String queue,
+            long fromOffset,
+            int maxRecords,
+            int maxBytes,
+            Consumer<Result<DeadRecords>> answer) {
+        askQueue(name, queue, answer, found -> found.readDead(fromOffset, maxRecords, maxBytes, answer));
+    }
+
+    @Override
+    public Result<AppendTarget> openLetters(GroupName name) {
+        return find(name).flatMap(found -> found.answer(PartitionReplica::openLetters));
     }
 
     @Override

@@ -103,7 +103,16 @@ public interface Partitions {
     void awaitWork(GroupName name, String queue, long timeoutMillis, Consumer<Result<Boolean>> answer);
 
     /** The same records come again until they are {@linkplain #dropDead dropped}. The limits are those of a {@link LockRequest}. */
-    void readDead(GroupName name, String queue, int maxRecords, int maxBytes, Consumer<Result<DeadRecords>> answer);
+    void readDead(
+            GroupName name,
+            String queue,
+            long fromOffset,
+            int maxRecords,
+            int maxBytes,
+            Consumer<Result<DeadRecords>> answer);
+
+    /** Opens an append to a dead-letter topic. Its batches may exceed some limits, so that letters do not hold back a queue's trims. */
+    Result<AppendTarget> openLetters(GroupName name);
 
     /** Finishes dead records whose letters are stored. */
     void dropDead(GroupName name, String queue, long epoch, List<Long> offsets, Consumer<Result<Boolean>> answer);

@@ -13,6 +13,11 @@ public interface ByteLimits {
     /** Counts a batch that is about to be appended, or refuses it. */
     Optional<Refusal> admit(GroupName partition, int sizeBytes);
 
+    /** The same for dead letters. They may exceed a limit, because their records can be deleted only afterwards. */
+    default Optional<Refusal> admitLetters(GroupName partition, int sizeBytes) {
+        return admit(partition, sizeBytes);
+    }
+
     /** Empty unless the partition is under a limit that is filling up. */
     default Optional<Shortage> shortageOf(GroupName partition) {
         return Optional.empty();

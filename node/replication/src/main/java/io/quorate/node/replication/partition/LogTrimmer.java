@@ -184,7 +184,9 @@ final class LogTrimmer {
         // Without its base, the leader cannot tell how old the first records are.
         long lowWatermark = partition.replica().baseState().isLostOrAhead()
                 ? machine.lowWatermark()
-                : inEffect().lowWatermark(kept, applied, machine.lowWatermark(), earliest);
+                : Math.min(
+                        inEffect().lowWatermark(kept, applied, machine.lowWatermark(), earliest),
+                        partition.heldOffset());
         // A gain of one entry may be just the previous trim. Dropping that would take another trim, without end.
         if (lowWatermark > machine.lowWatermark()
                 || inEffect().lacksTime(kept, earliest)
@@ -226,9 +228,10 @@ final class LogTrimmer {
         partition.log().times().findOffset(earliest - searched.millis(), found -> {
             if (found instanceof Result.Ok<Long> first
                     && first.value() > Math.max(replica.lowWatermark(), datedOffset)
+                    && partition.heldOffset() > replica.lowWatermark()
                     && inEffect().equals(searched)
                     && replica.isReadyLeader()) {
-                propose(Math.min(first.value(), pack.nextOffset()), ignored -> {});
+                propose(Math.min(Math.min(first.value(), pack.nextOffset()), partition.heldOffset()), ignored -> {});
             }
         });
     }

@@ -92,6 +92,19 @@ final class PartitionAppends {
      * @param transaction null for batches outside of transactions
      */
     Result<AppendTarget> open(OptionalLong generation, @Nullable TransactionRef transaction) {
+        return open(generation, transaction, false);
+    }
+
+    /**
+     * Opens a session for dead letters. A dead record holds back the trim that would make room, until its letter is stored. So
+     * letters may use the reserves of the disk and the namespace, and a single one may exceed the topic's limit for a batch.
+     */
+    Result<AppendTarget> openForLetters() {
+        return open(OptionalLong.empty(), null, true);
+    }
+
+    private Result<AppendTarget> open(
+            OptionalLong generation, @Nullable TransactionRef transaction, boolean hasLetters) {
         long current = replica.core().term();
         if (generation.isPresent() && isOver(generation.getAsLong())) {
             return new Result.Refused<>(PartitionRefusals.fenced(name, generation.getAsLong(), current));
@@ -102,7 +115,7 @@ final class PartitionAppends {
         }
         return refusal.isPresent()
                 ? new Result.Refused<>(refusal.get())
-                : new Result.Ok<>(new Session(current, machine.nextOffset(), transaction));
+                : new Result.Ok<>(new Session(current, machine.nextOffset(), transaction, hasLetters));
     }
 
     /**
@@ -118,12 +131,14 @@ final class PartitionAppends {
     private final class Session implements AppendTarget {
         private final long generation;
         private final long nextOffset;
+        private final boolean hasLetters;
         private final AppendQueue.Sender sender = new AppendQueue.Sender();
         // Both are null outside of transactions.
         private final @Nullable TransactionRef transaction;
         private final PartitionTransactions.@Nullable Gate gate;
 
-        Session(long generation, long nextOffset, @Nullable TransactionRef transaction) {
+        Session(long generation, long nextOffset, @Nullable TransactionRef transaction, boolean hasLetters) {
+            this.hasLetters = hasLetters;
             this.generation = generation;
             this.nextOffset = nextOffset;
             this.transaction = transaction;
@@ -207,7 +222,7 @@ final class PartitionAppends {
             AppendListener listener) {
         long generation = session.generation;
         AppendQueue.Sender sender = session.sender;
-        Optional<Refusal> refusal = whyNotAdmitted(generation, batch, triedSince);
+        Optional<Refusal> refusal = whyNotAdmitted(session, batch, triedSince);
         if (refusal.isPresent()) {
             if (!replica.leads(generation) && !hasRedirectedWriters()) {
                 redirectedAtOffset = OptionalLong.of(machine.nextOffset());
@@ -300,7 +315,8 @@ final class PartitionAppends {
         replica.awaitLinearizable(queue.addConflict(sender, listener, conflict, PartitionRefusals.readOvertaken(name)));
     }
 
-    private Optional<Refusal> whyNotAdmitted(long generation, Payload batch, OptionalLong triedSince) {
+    private Optional<Refusal> whyNotAdmitted(Session session, Payload batch, OptionalLong triedSince) {
+        long generation = session.generation;
         int sizeBytes = batch.size();
         if (partition.isStopped()) {
             return Optional.of(PartitionRefusals.shuttingDown());
@@ -317,6 +333,9 @@ final class PartitionAppends {
         if (time.isBeingChecked()) {
             return Optional.of(PartitionRefusals.checkingClock(name));
         }
+        if (session.hasLetters) {
+            return whyNoLetters(batch);
+        }
         if (sizeBytes > maxBatchBytes && !isInLog(batch, triedSince)) {
             return Optional.of(PartitionRefusals.tooLarge(name, sizeBytes, maxBatchBytes));
         }
@@ -326,6 +345,20 @@ final class PartitionAppends {
         }
         Optional<Refusal> full = limits.admit(name, sizeBytes);
         return full.isPresent() && isInLog(batch, triedSince) ? Optional.empty() : full;
+    }
+
+    private Optional<Refusal> whyNoLetters(Payload batch) {
+        int sizeBytes = batch.size();
+        if (sizeBytes > maxBatchBytes
+                && BatchHeader.read(batch.array(), batch.arrayOffset()).recordCount() > 1) {
+            return Optional.of(PartitionRefusals.tooLarge(name, sizeBytes, maxBatchBytes));
+        }
+        if (!space.hasRoomForLetters(sizeBytes)) {
+            return Optional.of(diskFull());
+        }
+        return budget.admits(sizeBytes)
+                ? limits.admitLetters(name, sizeBytes)
+                : Optional.of(PartitionRefusals.nodeOverloaded(budget));
     }
 
     /** Admits an entry of a link's copy as an append, apart from the topic's limit for a batch. */

@@ -68,6 +68,11 @@ public final class PartitionReplica implements ReplicaListener {
 
         /** The replica has lost its leadership, or has stopped. */
         default void onLeadershipEnded() {}
+
+        /** See {@link PartitionReplica#heldOffset}. */
+        default long heldOffset() {
+            return Long.MAX_VALUE;
+        }
     }
 
     private final DiskSpace space;
@@ -272,6 +277,11 @@ public final class PartitionReplica implements ReplicaListener {
         return appends.open(generation, transaction);
     }
 
+    /** See {@link PartitionAppends#openForLetters}. */
+    public Result<AppendTarget> openLetters() {
+        return appends.openForLetters();
+    }
+
     @Override
     public boolean hasRedirectedWriters() {
         return appends.hasRedirectedWriters();
@@ -321,6 +331,11 @@ public final class PartitionReplica implements ReplicaListener {
     /** The applied state. */
     public QueueTable queues() {
         return machine.queues();
+    }
+
+    /** Retention and compaction must leave the records from this offset on, which a queue needs; the highest value if none does. */
+    public long heldOffset() {
+        return Math.max(machine.lowWatermark(), delivery.heldOffset());
     }
 
     /** Proposes one entry. Returns false if Raft does not admit it now; there is no answer then. */

@@ -4,23 +4,25 @@ package io.quorate.node.replication.queue;
 /**
  * The state of one queue in one partition, as its leader sees it. Each row is ready, delayed, blocked, locked or dead.
  *
- * @param firstUnfinished all records below this offset are finished. Kafka calls it the start offset
+ * @param firstUnfinished all records below this offset are finished
+ * @param firstAlive all records below this offset are finished or dead. Kafka calls it the start offset
  * @param cursor the queue has not looked at the records from this offset on
  * @param stableOffset the cursor stops here; below the end while a transaction is open
  * @param ready rows that only wait for a worker
  * @param delayed rows that wait for their schedule or back-off
  * @param blocked rows that wait for an earlier record with their key
- * @param dead rows that wait for their dead letters
+ * @param dead rows that wait for their dead letters, or for a dead-letter topic
  * @param room the cursor stops while the queue has this many rows
  * @param oldestMillis the cluster's time since which the oldest due record has waited for a worker; 0 if none is known
  * @param nextDueMillis the cluster's time at which the next delayed row is due; 0 if there is none
- * @param firstDeliveries of the first unfinished record
+ * @param firstDeliveries of the record at {@code firstAlive}
  * @param idleMillis since a worker last asked this leader, or since it leads; 0 while a worker waits
  */
 public record QueueFigures(
         String queue,
         long epoch,
         long firstUnfinished,
+        long firstAlive,
         long cursor,
         long stableOffset,
         long endOffset,

@@ -53,6 +53,11 @@ public interface QueueRegistry {
     /** All queues of a partition, at {@link #version}. */
     List<QueueCopy> queuesOf(GroupName partition);
 
+    /** Whether retention and compaction must wait for the queue's unfinished records. True for an unknown queue. */
+    default boolean holdsRecords(String queue) {
+        return true;
+    }
+
     /**
      * Asks to change a queue's room to this many rows, or to as many as are free. The registry must ignore the question unless
      * epoch and grant are still the known ones, because a late return would take room that is in use again. The leader repeats the

@@ -93,9 +93,9 @@ class QueueModelTest {
             Set<Long> keys = new TreeSet<>();
             List<Long> ready = new ArrayList<>();
             jobs.forEach((offset, job) -> {
-                if ((keys.add(job.key) || job.key == 0)
+                if (!job.isDead
+                        && (keys.add(job.key) || job.key == 0)
                         && job.lock == 0
-                        && !job.isDead
                         && job.until <= queue.nowMillis) {
                     ready.add(offset);
                 }

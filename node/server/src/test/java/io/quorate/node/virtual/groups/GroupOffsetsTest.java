@@ -418,7 +418,7 @@ public class GroupOffsetsTest {
         return atLevel(1, status);
     }
 
-    static PeerMessage atLevel(int level, PeerMessage.Status status) {
+    public static PeerMessage atLevel(int level, PeerMessage.Status status) {
         return new PeerMessage.Status(
                 status.clientAddress(),
                 status.incarnation(),

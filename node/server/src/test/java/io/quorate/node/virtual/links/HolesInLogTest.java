@@ -483,6 +483,12 @@ class HolesInLogTest implements QueueRegistry {
                 : List.of();
     }
 
+    /** The queue works only now and then, and compaction must make its holes meanwhile. */
+    @Override
+    public boolean holdsRecords(String queue) {
+        return false;
+    }
+
     @Override
     public void askForRoom(GroupName partition, QueueCopy known, int rows) {
         // The least room is enough.

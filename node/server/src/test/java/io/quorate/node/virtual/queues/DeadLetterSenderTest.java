@@ -17,10 +17,18 @@ import io.quorate.node.queues.letters.DeadLetterSender;
 import io.quorate.node.seam.PeerMessage;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.WorkedQueue;
+import io.quorate.raft.log.Payload;
 import io.quorate.v1.Settlements;
+import io.quorate.wire.BatchCompressor;
+import io.quorate.wire.Compression;
 import io.quorate.wire.InvalidBatchException;
+import io.quorate.wire.RecordBatch;
+import io.quorate.wire.RecordBatchBuilder;
 import io.quorate.wire.RecordCursor;
+import io.quorate.wire.RecordHeader;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,20 +103,44 @@ class DeadLetterSenderTest {
     }
 
     @Test
-    @DisplayName("leaves only headers if it does not fit even when compressed, and its neighbours stay whole")
-    void tooLarge() throws InvalidBatchException {
+    @DisplayName("becomes a whole letter although that exceeds the limit of its topic, and brings no codec")
+    void large() throws InvalidBatchException {
         String noise = new Random(1).ints(2_000).mapToObj(Integer::toHexString).collect(Collectors.joining());
-        cluster.append(jobs, plain("small", noise, "x".repeat(20_000)));
+        List<String> values = List.of("small", noise, "x".repeat(20_000));
+        cluster.append(jobs, plain(values.toArray(String[]::new)));
 
         reject(3);
 
-        List<Letter> letters = letters();
+        assertEquals(values, letters().stream().map(Letter::value).toList());
+        for (StoredBatch batch : cluster.read(cluster.leader(dead), dead, VirtualCluster.from(0)).entries) {
+            assertEquals(Compression.NONE, batch.open().header().compression());
+        }
+    }
+
+    @Test
+    @DisplayName("stays in its queue if no batch can hold its letter, and holds up no other letter")
+    void tooManyHeaders() throws InvalidBatchException {
+        RecordBatchBuilder batch = RecordBatchBuilder.version2(256, BatchCompressor.NONE);
+        batch.append(
+                1, null, new byte[1], Collections.nCopies(RecordBatch.MAX_HEADERS, new RecordHeader("h", new byte[0])));
+        cluster.append(jobs, plain("before"));
+        cluster.append(jobs, Payload.wrap(batch.build(0, 0, 0)));
+        cluster.append(jobs, plain("after"));
+
+        reject(3);
+
         assertEquals(
-                List.of(5, 0, 20_000),
-                letters.stream().map(letter -> letter.value().length()).toList());
-        assertEquals(
-                "the record was not copied; no such address",
-                letters.get(1).headers().get("quorate.dead.cause"));
+                List.of("before", "after"),
+                letters().stream().map(Letter::value).toList());
+        assertEquals(1, new WorkedQueue(cluster, QUEUE, jobs).figures().firstUnfinished());
+        assertEquals("jobs/0@1 stays in the queue, because its letter would exceed 1000 headers", whyStuck());
+    }
+
+    private String whyStuck() {
+        VirtualNode leader = cluster.leader(jobs);
+        return VirtualCluster.valueOf(leader.api().service(DeadLetterSender.class))
+                .whyStuck(VirtualCluster.marks(leader, jobs).groupId(), QUEUE)
+                .orElseThrow();
     }
 
     @Test
@@ -120,10 +152,7 @@ class DeadLetterSenderTest {
         cluster.topic("dead");
         assertEquals(List.of(), letters());
         VirtualNode leader = cluster.leader(jobs);
-        long groupId = VirtualCluster.marks(leader, jobs).groupId();
-        String why = VirtualCluster.valueOf(leader.api().service(DeadLetterSender.class))
-                .whyStuck(groupId, QUEUE)
-                .orElseThrow();
+        String why = whyStuck();
         assertTrue(why.contains("--set errors.deadletterqueue.group.enable=true"), why);
 
         leader.crash();

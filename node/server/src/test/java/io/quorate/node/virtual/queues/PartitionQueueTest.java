@@ -375,6 +375,7 @@ class PartitionQueueTest {
     @DisplayName("drops the row of a record that compaction has replaced, and gives holes none")
     void compaction() {
         start(CompactedTopic.startCluster(1), CompactedTopic.EAGER, PLAIN);
+        queue.holdsRecords = false;
         queue.topic.put("a", "old");
         queue.settle(has(queue.lock(1), 0), Action.RELEASE);
         queue.topic.put("a", "newer");

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.QueueSetting;
+import io.quorate.node.api.QueueSettings;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
@@ -77,25 +78,20 @@ class QueueAdminTest {
     }
 
     @Test
-    @DisplayName("skips no record of a topic whose retention.queues names it, unless it is given a start")
-    void startsOfNamedQueues() {
-        cluster.alter("jobs", TopicSettings.Change.NONE.with(TopicSetting.RETENTION_QUEUES, "mail,aged,wider"), 0)
-                .value();
-        cluster.run(5_000);
-        WorkedQueue aged = new WorkedQueue(cluster, "aged", jobs);
+    @DisplayName("has the same defaults if a share consumer creates it, and skips no record of any topic")
+    void defaultsOfSubscribers() {
         WorkedQueue wider = new WorkedQueue(cluster, "wider", jobs);
-        WorkedQueue unnamed = new WorkedQueue(cluster, "unnamed", jobs);
 
         subscribe(queue, "jobs");
-        aged.create(Map.of(QueueSetting.START.name(), "by_duration:PT1S")).value();
         subscribe(wider, cluster.topic("more").topic());
         subscribe(wider, "jobs");
-        subscribe(unnamed, "jobs");
 
-        assertEquals(List.of(), unnamed.drain());
-        assertEquals(List.of(), aged.drain());
-        for (WorkedQueue named : List.of(queue, wider)) {
-            assertEquals(List.of(0L, 1L, 2L), named.drain(), named.name());
+        for (WorkedQueue each : List.of(queue, wider)) {
+            assertEquals(List.of(0L, 1L, 2L), each.drain(), each.name());
+            QueueSettings settings = each.definition().settings();
+            assertEquals(0, settings.deliveryLimit());
+            assertEquals(1_000, settings.backoffMillis());
+            assertTrue(settings.keepsDead() && settings.copiesRecords() && settings.holdsRecords());
         }
     }
 
@@ -105,7 +101,7 @@ class QueueAdminTest {
     }
 
     @Test
-    @DisplayName("is made once, with Kafka's defaults and all topics, when members subscribe at all nodes together")
+    @DisplayName("is made once, with all topics, when members subscribe at all nodes together")
     void concurrentSubscriptions() {
         cluster.topic("more");
         List<Result<QueueDefinition>> answers = new ArrayList<>();
@@ -121,7 +117,7 @@ class QueueAdminTest {
         answers.forEach(
                 answer -> assertEquals(made.id(), VirtualCluster.valueOf(answer).id()));
         assertEquals(Set.of("jobs", "more"), made.topics().keySet());
-        assertEquals(List.of(), queue.drain());
+        assertEquals(offsets(0, 3), queue.drain());
         assertRefused(Reason.QUEUE_EXISTS, "exists already", queue.create(Map.of()));
     }
 
@@ -150,7 +146,8 @@ class QueueAdminTest {
         cluster.alter("jobs", TopicSettings.Change.NONE, 2).value();
         cluster.awaitLastingLeaders();
         cluster.append(new TopicPartition("jobs", 1), plain("x", "y"));
-        alter(new Edit(Map.of(), List.of(), List.of(), true, false)).value();
+        alter(new Edit(Map.of(QueueSetting.START.name(), "latest"), List.of(), List.of(), true, false))
+                .value();
 
         List<QueueAdminApi.Start> starts =
                 queue.reset(new Target("jobs", OptionalInt.of(1), To.OFFSET, 1)).value();
@@ -161,7 +158,8 @@ class QueueAdminTest {
     }
 
     @Test
-    @DisplayName("refuses settings that cannot work, and limits deliveries only while it has a topic for dead letters")
+    @DisplayName(
+            "refuses settings that cannot work, and limits deliveries only with dead letters or without a back-off")
     void settings() {
         String letters = QueueSetting.DEAD_LETTER_TOPIC.name();
         QueueDefinition before = queue.created().definition();
@@ -170,7 +168,15 @@ class QueueAdminTest {
         assertRefused(Reason.INVALID_ARGUMENT, "is unknown", set("queue.backof.ms", "1s"));
         assertRefused(Reason.INVALID_ARGUMENT, "100 to 3600000", set(QueueSetting.LOCK_MS.name(), "2h"));
         assertRefused(Reason.INVALID_ARGUMENT, "ISO 8601", set(QueueSetting.START.name(), "by_duration:2h"));
-        assertRefused(Reason.INVALID_ARGUMENT, "without pause or end", set("queue.backoff.ms", "0"));
+        assertRefused(
+                Reason.INVALID_ARGUMENT,
+                "without pause or end",
+                alter(new Edit(
+                        Map.of("queue.backoff.ms", "0", "share.delivery.count.limit", "0"),
+                        List.of(),
+                        List.of(),
+                        false,
+                        false)));
         assertRefused(Reason.INVALID_ARGUMENT, "while the queue has topics", set("queue.order", "key"));
         assertRefused(Reason.INVALID_ARGUMENT, "would come back", set(letters, "jobs"));
         assertRefused(Reason.INVALID_ARGUMENT, "quorate topic create missing", set(letters, "missing"));
@@ -190,6 +196,7 @@ class QueueAdminTest {
                 "would come back",
                 queue.reset(new Target("dead", OptionalInt.empty(), To.START, 0)));
         assertEquals(0, set(letters, "").value().settings().deliveryLimit());
+        assertEquals(5, set("queue.backoff.ms", "0").value().settings().deliveryLimit());
     }
 
     @Test

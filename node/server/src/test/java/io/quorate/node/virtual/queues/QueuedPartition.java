@@ -41,6 +41,7 @@ final class QueuedPartition implements QueueRegistry {
     QueueCopy copy;
     long version = 1;
     int maxRoom = QueueCopy.MAX_ROOM;
+    boolean holdsRecords = true;
     int deathNotices;
 
     QueuedPartition(VirtualCluster cluster, TopicSettings settings, QueueRules rules) {
@@ -73,6 +74,11 @@ final class QueuedPartition implements QueueRegistry {
         return partition.equals(name)
                 ? Stream.concat(Stream.of(copy), others.stream()).toList()
                 : List.of();
+    }
+
+    @Override
+    public boolean holdsRecords(String queue) {
+        return holdsRecords;
     }
 
     @Override
@@ -149,7 +155,7 @@ final class QueuedPartition implements QueueRegistry {
     }
 
     DeadRecords dead() {
-        return ask((partitions, answer) -> partitions.readDead(name, QUEUE, 100, 1 << 20, answer));
+        return ask((partitions, answer) -> partitions.readDead(name, QUEUE, 0, 100, 1 << 20, answer));
     }
 
     QueueFigures figures() {

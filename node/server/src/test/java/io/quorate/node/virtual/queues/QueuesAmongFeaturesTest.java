@@ -37,6 +37,7 @@ import io.quorate.node.virtual.VirtualCluster.Answer;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
 import io.quorate.node.virtual.WorkedQueue;
+import io.quorate.node.virtual.groups.GroupOffsetsTest;
 import io.quorate.node.virtual.metadata.FeatureLevelTest;
 import io.quorate.node.virtual.metadata.NamespaceLimitsTest;
 import java.util.ArrayList;
@@ -97,10 +98,199 @@ class QueuesAmongFeaturesTest {
         cluster.run(2 * QueueLimits.DEFAULT.tuning().patienceMillis() + 2_000);
     }
 
+    @ParameterizedTest(name = "by size: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("makes retention wait at its first unfinished record, also across a restart of all nodes")
+    void retentionWaits(boolean bySize) {
+        start(
+                bySize
+                        ? PLAIN.with(TopicSetting.RETENTION_BYTES, 300_000L)
+                        : PLAIN.with(TopicSetting.RETENTION_MS, 2_000L));
+        write(100, LARGE);
+        queue.settle(queue.lock(2), Action.ACCEPT);
+        Delivery slow = queue.lock(1);
+        assertEquals(offsets(3, 100), queue.drain());
+        cluster.run(5_000);
+        assertEquals(2, lowWatermark());
+
+        VirtualRecovery operator = new VirtualRecovery(cluster);
+        operator.stopAll();
+        operator.startAll();
+        cluster.awaitLastingLeaders();
+        cluster.run(5_000);
+        assertEquals(2, lowWatermark());
+
+        assertTrue(queue.settle(slow, Action.ACCEPT));
+        cluster.run(5_000);
+        assertTrue(lowWatermark() > 5);
+        assertEquals(0, queue.figures().totals().lost());
+    }
+
     @Test
-    @DisplayName("loses unfinished records to retention, counts each of them once, and goes on with the rest")
+    @DisplayName("keeps its records from the retention.queues of another queue")
+    void retentionByOtherQueue() {
+        start(CompactedTopic.startCluster(1), PLAIN.with(TopicSetting.RETENTION_QUEUES, QUEUE));
+        WorkedQueue unnamed = new WorkedQueue(cluster, "unnamed", TABLE).created();
+        write(10, 1);
+        unnamed.settle(unnamed.lock(4), Action.ACCEPT);
+        queue.drain();
+        outwaitPatience();
+
+        assertEquals(4, lowWatermark());
+    }
+
+    @Test
+    @DisplayName("makes compaction wait until it has finished the records, although newer ones replace them")
+    void compactionWaits() {
+        start(KeyedTopic.EAGER);
+        topic.write("a=1", "b=1");
+        topic.write("a=2", "a=3", "c=1");
+        cluster.run(30_000);
+        cluster.leader(TABLE).crash();
+
+        assertEquals(offsets(0, 5), queue.drain());
+
+        topic.awaitSwept();
+        queue.reset(new Target("", OptionalInt.empty(), To.START, 0)).value();
+        assertEquals(List.of(1L, 3L, 4L), queue.drain());
+    }
+
+    @Test
+    @DisplayName("makes a sweep wait if it starts within packs that are not swept yet")
+    void sweepWaits() {
+        start(KeyedTopic.EAGER.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 1.0));
+        topic.write("a=1", "b=1");
+        queue.drain();
+        topic.awaitSwept();
+        topic.write("a=2");
+        queue.drain();
+        topic.files.await(
+                "a second pack", () -> topic.files.base(cluster.leader(TABLE)).floor() == 3);
+
+        queue.reset(new Target("", OptionalInt.empty(), To.START, 0)).value();
+        cluster.alter(TABLE.topic(), TopicSettings.Change.NONE.with(TopicSetting.MIN_CLEANABLE_DIRTY_RATIO, 0.0), 0)
+                .value();
+        cluster.run(30_000);
+        assertEquals(2, VirtualCluster.marks(cluster.leader(TABLE), TABLE).sweptOffset());
+
+        assertEquals(offsets(0, 3), queue.drain());
+        topic.awaitSwept();
+    }
+
+    @Test
+    @DisplayName("does not keep a replaced value beyond max.compaction.lag.ms")
+    void erasureWins() {
+        start(KeyedTopic.EAGER.with(TopicSetting.MAX_COMPACTION_LAG_MS, 40_000L));
+        topic.write("a=1", "a=2");
+        cluster.run(10_000);
+        assertEquals(0, topic.files.base(cluster.leader(TABLE)).floor());
+
+        cluster.run(15_000);
+
+        assertEquals(List.of(1L), queue.drain());
+    }
+
+    @Test
+    @DisplayName(
+            "keeps a rejected record without a dead-letter topic, lets its key go on, and makes it a letter when it gets one")
+    void deadRecordStays() {
+        VirtualCluster started = CompactedTopic.startCluster(3);
+        topic = new KeyedTopic(started, PLAIN.with(TopicSetting.RETENTION_QUEUES, QUEUE));
+        use(started);
+        queue.create(Map.of(QueueSetting.ORDER.name(), "key")).value();
+        topic.write("a=1", "a=2", "a=3");
+        queue.settle(queue.lock(1), Action.ACCEPT);
+        queue.settle(queue.lock(1), Action.REJECT);
+        VirtualNode first = cluster.leader(TABLE);
+        first.crash();
+
+        assertEquals(List.of(2L), queue.drain());
+        first.start();
+        outwaitPatience();
+        assertEquals(1, lowWatermark());
+        assertEquals(
+                List.of(1L, 3L),
+                List.of(queue.figures().firstUnfinished(), queue.figures().firstAlive()));
+
+        TopicPartition dead = addDeadLetterTopic();
+        outwaitPatience();
+        assertEquals(1, VirtualCluster.marks(cluster.leader(dead), dead).highWatermark());
+        assertEquals(3, lowWatermark());
+        assertEquals(0, queue.figures().totals().discarded());
+    }
+
+    @Test
+    @DisplayName("drops its dead records only if it is told to")
+    void deadRecordIsDropped() {
+        start(PLAIN);
+        write(1, 1);
+        queue.settle(queue.lock(1), Action.REJECT);
+        assertEquals(1, queue.figures().dead());
+
+        queue.set(QueueSetting.DEAD_RECORDS, "drop").value();
+
+        assertEquals(0, queue.figures().lag());
+        assertEquals(1, queue.figures().totals().discarded());
+    }
+
+    private TopicPartition addDeadLetterTopic() {
+        TopicPartition dead = new TopicPartition("shop.dead", 0);
+        cluster.create(dead.topic(), 1, cluster.all().size(), 0).value();
+        cluster.alter(dead.topic(), TopicSettings.Change.NONE.with(TopicSetting.TAKES_DEAD_LETTERS, true), 0)
+                .value();
+        queue.set(QueueSetting.DEAD_LETTER_TOPIC, dead.topic()).value();
+        cluster.awaitLastingLeaders();
+        return dead;
+    }
+
+    @Test
+    @DisplayName(
+            "stores a dead letter on full disks, so that retention.queues can make room, and leaves itself a reserve")
+    void letterOnFullDisks() {
+        start(PLAIN.with(TopicSetting.RETENTION_QUEUES, QUEUE));
+        TopicPartition dead = addDeadLetterTopic();
+        write(4, 1);
+        long critical = VirtualCluster.DISK.criticalFreeBytes();
+        cluster.all().forEach(node -> node.disk().leaveFree(critical / 16 * 13));
+        cluster.run(3_000);
+        queue.settle(queue.lock(1), Action.REJECT);
+        assertEquals(offsets(1, 4), queue.drain());
+        assertEquals(1, queue.figures().dead());
+
+        cluster.all().forEach(node -> node.disk().leaveFree(critical / 16 * 15));
+        outwaitPatience();
+
+        assertEquals(
+                Reason.DISK_FULL, cluster.append(dead, plain("more")).refusal.reason());
+        assertEquals(1, VirtualCluster.marks(cluster.leader(dead), dead).highWatermark());
+        assertEquals(4, lowWatermark());
+    }
+
+    @Test
+    @DisplayName("stores dead letters in a full namespace, up to twice its limit")
+    void letterInFullNamespace() {
+        start(CompactedTopic.startCluster(1), PLAIN);
+        TopicPartition dead = addDeadLetterTopic();
+        cluster.awaitRegistered();
+        limitShop(Limit.STORED_BYTES, 1 << 20).value();
+        cluster.poll("a full namespace", () -> cluster.append(dead, plain("x".repeat(50_000))).refusal != null);
+        write(30, 50_000);
+
+        for (int record = 0; record < 30; record++) {
+            queue.settle(queue.lock(1), Action.REJECT);
+            cluster.run(1_000);
+        }
+
+        int waiting = queue.figures().dead();
+        assertTrue(waiting > 0 && waiting < 15, waiting + " letters wait");
+    }
+
+    @Test
+    @DisplayName(
+            "loses unfinished records to retention if it holds none, counts each of them once, and goes on with the rest")
     void retention() {
         start(PLAIN.with(TopicSetting.RETENTION_BYTES, 300_000L));
+        queue.set(QueueSetting.HOLD_RECORDS, "false").value();
         write(5, LARGE);
         queue.settle(queue.lock(2), Action.ACCEPT);
         queue.settle(queue.lock(2), Action.RELEASE);
@@ -120,7 +310,9 @@ class QueuesAmongFeaturesTest {
             "lets retention.queues delete only what all named queues have finished, and nothing while one is missing")
     void retentionByQueues() {
         start(CompactedTopic.startCluster(1), PLAIN.with(TopicSetting.RETENTION_QUEUES, QUEUE + ",second"));
-        new WorkedQueue(cluster, "unnamed", TABLE).created();
+        new WorkedQueue(cluster, "unnamed", TABLE)
+                .create(Map.of(QueueSetting.HOLD_RECORDS.name(), "false"))
+                .value();
         write(10, 1);
         queue.drain();
         outwaitPatience();
@@ -140,9 +332,10 @@ class QueuesAmongFeaturesTest {
     }
 
     @Test
-    @DisplayName("skips the records that compaction has replaced, also one that has a row")
+    @DisplayName("skips the records that compaction has replaced if it holds none, also one that has a row")
     void compaction() {
         start(KeyedTopic.EAGER);
+        queue.set(QueueSetting.HOLD_RECORDS, "false").value();
         topic.write("a=1", "b=1");
         Delivery first = queue.lock(2);
         topic.write("a=2", "a=3", "c=1");
@@ -413,6 +606,26 @@ class QueuesAmongFeaturesTest {
         assertEquals(offsets(50, 200), queue.drain());
         outwaitPatience();
         assertEquals(0, queue.definition().extraRows());
+    }
+
+    @Test
+    @DisplayName("gets a setting that loses records only when all nodes know it")
+    void optOutsWaitForUpgrade() {
+        VirtualCluster old = new VirtualCluster(3);
+        old.network()
+                .speak((from, to, message) ->
+                        message instanceof PeerMessage.Status status ? GroupOffsetsTest.atLevel(4, status) : message);
+        new VirtualRecovery(old).startAll();
+        old.topic(TABLE.topic());
+        use(old);
+        queue.created();
+
+        for (Answer<?> early :
+                List.of(queue.set(QueueSetting.HOLD_RECORDS, "false"), queue.set(QueueSetting.DEAD_RECORDS, "drop"))) {
+            assertTrue(
+                    early.refusal().message().contains("need feature level 5, the cluster is at level 4"),
+                    early.refusal()::message);
+        }
     }
 
     @Test

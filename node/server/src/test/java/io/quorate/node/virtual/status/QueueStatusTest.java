@@ -23,6 +23,7 @@ import io.quorate.node.replication.queue.Delivery;
 import io.quorate.node.replication.queue.LockRequest;
 import io.quorate.node.replication.queue.Settlement.Action;
 import io.quorate.node.virtual.InspectedCluster;
+import io.quorate.node.virtual.KeyedTopic;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.WorkedQueue;
 import io.quorate.v1.ExplainResponse;
@@ -104,14 +105,14 @@ class QueueStatusTest {
                             counts.getAccepted(),
                             counts.getWaiting()));
             assertEquals(SURVEYED_MILLIS, (double) counts.getOldestAgeMs(), 2_000);
-            assertEquals(Health.HEALTH_HEALTHY, queue.getHealth());
+            assertEquals("dead-records-kept", queue.getCause());
         }
         assertEquals(
                 List.of(1.0, 2.0, 3.0, 4.0, 5.0),
                 Stream.of("dead", "delayed", "running", "accepted", "waiting")
                         .flatMap(state -> scrape(state + "_records").stream())
                         .toList());
-        assertEquals(List.of("records-discarded", "records-delayed"), causes());
+        assertEquals(List.of("dead-records-kept", "records-delayed"), causes());
     }
 
     @Test
@@ -153,10 +154,45 @@ class QueueStatusTest {
     }
 
     @Test
-    @DisplayName("warns before retention deletes a record by its age, and then counts the loss")
-    void retentionByTime() {
+    @DisplayName("names a queue for which retention waits, until its records are finished")
+    void heldSpace() {
         set("jobs", "retention.ms", "20s");
         create(Map.of(), "jobs");
+        append(2);
+        cluster.run(17_000);
+        assertEquals(List.of(), causes());
+
+        cluster.run(8_000);
+        assertEquals(
+                "1 queue needs attention: \"mail\" (queue holds space)",
+                list(ALL).getFindings(0).getSentence());
+        assertTrue(explain("mail").toString().contains("wait for jobs/0@0"));
+
+        settle(lock(2), Action.ACCEPT);
+        assertEquals(List.of(), causes());
+        assertEquals(Health.HEALTH_HEALTHY, status(ALL).getQueue().getHealth());
+    }
+
+    @Test
+    @DisplayName("names a queue for which compaction waits, once the disks run low")
+    void heldSpaceOfCompaction() {
+        KeyedTopic table = new KeyedTopic(cluster, KeyedTopic.EAGER);
+        create(Map.of(), table.partition.topic());
+        table.write("a=1");
+        cluster.run(3_000);
+        assertEquals(List.of(), causes());
+
+        cluster.all().forEach(node -> node.disk().leaveFree(VirtualCluster.DISK.lowFreeBytes() / 2));
+        cluster.run(3_000);
+
+        assertEquals(List.of("queue-holds-space"), causes());
+    }
+
+    @Test
+    @DisplayName("warns before retention deletes a record that is not held, and then counts the loss")
+    void retentionByTime() {
+        set("jobs", "retention.ms", "20s");
+        create(Map.of("queue.hold.records", "false"), "jobs");
         append(2);
         cluster.run(14_000);
         assertEquals(List.of(), causes());
@@ -176,7 +212,7 @@ class QueueStatusTest {
     @DisplayName("warns while the unfinished records near the retention by size")
     void retentionBySize() {
         set("jobs", "retention.bytes", "200000");
-        create(Map.of(), "jobs");
+        create(Map.of("queue.hold.records", "false"), "jobs");
         for (int record = 0; record < 3; record++) {
             assertEquals(List.of(), causes());
             cluster.append(jobs, VirtualCluster.plain("x".repeat(55_000)));
@@ -222,19 +258,20 @@ class QueueStatusTest {
     }
 
     @Test
-    @DisplayName("names a record that fails again and again")
+    @DisplayName("names a record that fails again and again, also behind a dead one")
     void failingRecord() {
         create(Map.of("queue.backoff.ms", "1"), "jobs");
-        append(1);
+        append(2);
+        settle(lock(1), Action.REJECT);
         for (int failure = 0; failure < 5; failure++) {
-            assertEquals(List.of(), causes());
+            assertEquals(List.of("dead-records-kept"), causes());
             settle(lock(1), Action.RELEASE);
             cluster.run(1_000);
         }
 
         assertEquals(
-                "jobs/0@0 has been delivered 5 times, and no limit ends that",
-                explain("mail").getExplanations(0).getFindings(0).getSentence());
+                "jobs/0@1 has been delivered 5 times, and no limit ends that",
+                explain("mail").getExplanations(0).getFindings(1).getSentence());
     }
 
     @Test

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.links;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.replication.link.LinkStep;
+import io.quorate.node.virtual.CompactedTopic;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.WorkedQueue;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+@DisplayName("A queue on a partition that follows a link")
+class QueueOnCopyTest {
+    @Test
+    @DisplayName("counts no loss when the source deletes records, even just before a promotion")
+    void trimOfSource() {
+        VirtualCluster cluster = CompactedTopic.startCluster(3);
+        CopiedPartition copied = new CopiedPartition(cluster, TopicSettings.DEFAULT);
+        copied.follow();
+        WorkedQueue queue = new WorkedQueue(cluster, "mail", CopiedPartition.PARTITION).created();
+        copied.ask(CopiedPartition.copy(0, CopiedPartition.record(0, "a=1"), CopiedPartition.record(1, "b=1")))
+                .value();
+
+        copied.ask(new LinkStep.Trim(CopiedPartition.NUMBER, 1)).value();
+        copied.ask(new LinkStep.Release(CopiedPartition.NUMBER, 2)).value();
+
+        assertEquals(List.of(1L), queue.drain());
+        assertEquals(0, queue.figures().totals().lost());
+    }
+}
