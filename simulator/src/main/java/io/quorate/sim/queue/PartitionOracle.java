@@ -290,6 +290,14 @@ final class PartitionOracle {
                 queue);
     }
 
+    /** Whether the queue had finished the record before one of its resets. */
+    boolean wasFinishedBefore(QueueCopy copy, long offset) {
+        return branch().queues.values().stream()
+                .anyMatch(other -> other.copy().queue().equals(copy.queue())
+                        && other.copy().epoch() != copy.epoch()
+                        && other.isFinished(offset));
+    }
+
     private Branch branch() {
         return Objects.requireNonNull(branch);
     }

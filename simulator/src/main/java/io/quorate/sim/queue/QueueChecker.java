@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,9 @@ final class QueueChecker {
     private static final Pattern LETTER = Pattern.compile(
             "(?s).*quorate.dead.topic=(.+)quorate.dead.partition=(\\d+)quorate.dead.offset=(\\d+)quorate.dead.group=(.+)quorate.dead.reason");
 
+    private static final String CAUSE = "quorate.dead.cause=";
+    private static final String BARE_CAUSE = "the record was not copied";
+
     private record Letter(String topic, int partition, long offset, String queue) {}
 
     private final QueueWorld world;
@@ -46,6 +50,12 @@ final class QueueChecker {
     private final Map<Long, PartitionOracle> groups = new TreeMap<>();
     private final Set<Letter> letters = new LinkedHashSet<>();
     private Optional<String> trimmingQueue = Optional.empty();
+    private Optional<String> holdingQueue = Optional.empty();
+
+    // The queues whose owners have chosen to lose dead records, and to leave them out of their letters.
+    private final Set<String> dropping = new TreeSet<>();
+    private final Set<String> withBareLetters = new TreeSet<>();
+
     private boolean isClosed;
 
     QueueChecker(QueueWorld world, QueueLimits limits, List<String> queues) {
@@ -61,6 +71,28 @@ final class QueueChecker {
 
     Optional<String> trimmingQueue() {
         return trimmingQueue;
+    }
+
+    /** The same for a queue that is never deleted, and also for compaction. */
+    void expectHoldBy(String queue) {
+        expectTrimsBy(queue);
+        holdingQueue = Optional.of(queue);
+    }
+
+    boolean expectsHoldBy(String queue) {
+        return holdingQueue.equals(Optional.of(queue));
+    }
+
+    void allowDrops(String queue) {
+        dropping.add(queue);
+    }
+
+    boolean mayDrop(String queue) {
+        return dropping.contains(queue);
+    }
+
+    void allowBareLetters(String queue) {
+        withBareLetters.add(queue);
     }
 
     void close() {
@@ -169,12 +201,16 @@ final class QueueChecker {
 
     private void noteIfLetter(TableOracle.Written record) {
         Matcher found = LETTER.matcher(record.headers());
-        if (found.lookingAt()) {
+        // The letter of a letter has two causes.
+        String headers = record.headers();
+        boolean isBare = headers.startsWith(BARE_CAUSE, headers.lastIndexOf(CAUSE) + CAUSE.length());
+        if (found.lookingAt() && (!isBare || withBareLetters.contains(found.group(4)))) {
             letters.add(new Letter(
                     found.group(1), Integer.parseInt(found.group(2)), Long.parseLong(found.group(3)), found.group(4)));
         }
     }
 
+    /** A letter counts only if it has the record, unless the owner has chosen otherwise. */
     boolean hasLetter(String queue, TopicPartition partition, long offset) {
         return letters.contains(new Letter(partition.topic(), partition.partition(), offset, queue));
     }
@@ -199,6 +235,15 @@ final class QueueChecker {
                                 .map(QueueOracle::firstUnfinished)
                                 .orElse(0L))
                 .sum();
+    }
+
+    /** Whether all records are deleted, in each partition where the queue has skipped none. */
+    boolean hasTrimmedAll(QueueDefinition queue) {
+        return partitionsOf(queue).stream().allMatch(name -> {
+            PartitionOracle log = partition(name);
+            return log.lowWatermark() == log.records().nextOffset()
+                    || pairOf(queue, name).startOffset() > log.lowWatermark();
+        });
     }
 
     Optional<String> whyUnfinished(QueueDefinition queue) {

@@ -30,6 +30,9 @@ public final class QueueClients {
     private static final int ROOMY_ROWS = 400;
     private static final int BURST_STEPS = 12;
 
+    /** The headers of a letter fit, and only the smaller records. */
+    private static final long TIGHT_LETTER_BYTES = 650;
+
     private final QueueWorld world;
     private final Prng prng;
     private final QueueChecker checker;
@@ -37,6 +40,7 @@ public final class QueueClients {
     private final List<SimulatedWorker> workers = new ArrayList<>();
     private final boolean hasLetters;
     private final int letterReplicas;
+    private final TopicSettings letterSettings;
     private boolean isResting;
 
     /**
@@ -57,6 +61,9 @@ public final class QueueClients {
         checker = new QueueChecker(world, limits, names);
         world.nodes().forEach(node -> node.configure(limits, () -> checker.newObserver(node)));
         hasLetters = prng.nextInt(2) == 0;
+        letterSettings = TopicSettings.DEFAULT
+                .with(TopicSetting.TAKES_DEAD_LETTERS, true)
+                .with(TopicSetting.MAX_BATCH_BYTES, !hasManyRecords && prng.nextInt(2) == 0 ? TIGHT_LETTER_BYTES : 0);
         for (String name : names) {
             QueueOwner owner = new QueueOwner(
                     name,
@@ -82,6 +89,25 @@ public final class QueueClients {
         return TopicSettings.DEFAULT.with(TopicSetting.RETENTION_QUEUES, owners.get(0).name);
     }
 
+    /** Demands that retention and compaction wait for the first queue. Only for a run without breaks, losses and trims. */
+    public void expectHold() {
+        owners.get(0).expectHold();
+    }
+
+    public boolean hasLetters() {
+        return hasLetters;
+    }
+
+    /** Whether the logs know the queues, and have no unfinished record. */
+    public boolean areFinished() {
+        return unfinished().isEmpty();
+    }
+
+    /** For a topic that the first queue trims. */
+    public boolean hasTrimmedAll() {
+        return owners.get(0).hasTrimmedAll();
+    }
+
     /** Call it before a queue gets the restored topic. */
     public void onRestored(TopicPartition source, TopicPartition restored) {
         checker.onRestored(source, restored);
@@ -104,11 +130,10 @@ public final class QueueClients {
     }
 
     private void createLetters(Machine node) {
-        TopicSettings settings = TopicSettings.DEFAULT.with(TopicSetting.TAKES_DEAD_LETTERS, true);
         world.<TopicView>ask(
                 node,
                 Actions.createTopic(LETTERS),
-                (door, grant, done) -> grant.node().createTopic(LETTERS, 1, letterReplicas, settings, done),
+                (door, grant, done) -> grant.node().createTopic(LETTERS, 1, letterReplicas, letterSettings, done),
                 result -> {});
     }
 
@@ -131,7 +156,7 @@ public final class QueueClients {
     }
 
     /** Calm workers accept every record at once, and calm owners leave their queues alone. */
-    void setCalm(boolean calm) {
+    public void setCalm(boolean calm) {
         owners.forEach(owner -> owner.setCalm(calm));
     }
 

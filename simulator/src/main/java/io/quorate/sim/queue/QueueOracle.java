@@ -275,6 +275,7 @@ final class QueueOracle {
         for (Row other : rows.headMap(row.offset()).values()) {
             partition.require(
                     !copy.rules().isOrdered()
+                            || other.isDead()
                             || record.key() == null
                             || mayBeEmpty
                             || partition.mayLackRecord(other.offset())
@@ -315,14 +316,15 @@ final class QueueOracle {
         SourceRecords records = partition.records();
         if (wasAsked(old, Settlement.Action.ACCEPT)) {
             world.sightings().met(RareState.JOB_ACCEPTED);
-        } else if (mayDie(old, deliveries) && !copy.rules().keepsDead()) {
+        } else if (mayDie(old, deliveries) && !copy.rules().keepsDead() && partition.checker.mayDrop(copy.queue())) {
             world.sightings().met(RareState.JOB_DISCARDED);
         } else if (old != null && old.isDead() && partition.checker.hasLetter(copy.queue(), partition.name(), offset)) {
             world.sightings().met(RareState.JOB_BECAME_LETTER);
         } else if (records.isAborted(offset) || partition.mayLackMarker(offset)) {
             world.sightings().met(RareState.JOB_ABORTED);
         } else if (records.isObsolete(offset)
-                && world.mayBeCompacted().test(partition.name().topic())) {
+                && world.mayBeCompacted().test(partition.name().topic())
+                && (!partition.checker.expectsHoldBy(copy.queue()) || partition.wasFinishedBefore(copy, offset))) {
             world.sightings().met(RareState.JOB_COMPACTED);
         } else {
             world.sightings().met(RareState.JOB_TRIMMED);

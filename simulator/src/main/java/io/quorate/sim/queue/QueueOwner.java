@@ -32,6 +32,7 @@ final class QueueOwner {
     private final Prng prng;
     private final Map<String, String> settings = new TreeMap<>();
     private final int changesOneIn;
+    private final boolean hasLetters;
 
     /** The answer to a request since the faults have last ended, or since the start. */
     private Optional<QueueDefinition> defined = Optional.empty();
@@ -51,6 +52,7 @@ final class QueueOwner {
         this.world = world;
         this.checker = checker;
         this.prng = prng;
+        this.hasLetters = hasLetters;
         changesOneIn = pick(15, 60, 1_000);
         // A last delivery goes alone. So with a limit of 1, each record costs its own commits.
         int limit = pick(0, hasManyRecords ? 2 : 1, 2, 3, 5);
@@ -60,8 +62,30 @@ final class QueueOwner {
         set(QueueSetting.BACKOFF_MS, pick(limit == 0 ? 1 : 0, 20, 200));
         set(QueueSetting.MAX_BACKOFF_MS, 500);
         set(QueueSetting.DEAD_LETTER_TOPIC, hasLetters ? QueueClients.LETTERS : "");
-        set(QueueSetting.COPY_RECORD, prng.nextInt(2) == 0);
+        if (prng.nextInt(3) == 0) {
+            checker.allowBareLetters(name);
+            set(QueueSetting.COPY_RECORD, false);
+        }
+        // Many dead records would fill the room.
+        if (!hasLetters && (hasManyRecords || prng.nextInt(2) == 0)) {
+            dropDead();
+        }
+        if (prng.nextInt(2) == 0) {
+            set(QueueSetting.HOLD_RECORDS, false);
+        }
         drawLocks();
+    }
+
+    private void dropDead() {
+        checker.allowDrops(name);
+        set(QueueSetting.DEAD_RECORDS, "drop");
+    }
+
+    /** Unless the queue opts out, the checker then demands that it holds its records, and this owner never deletes it. */
+    void expectHold() {
+        if (!settings.containsKey(QueueSetting.HOLD_RECORDS.name())) {
+            checker.expectHoldBy(name);
+        }
     }
 
     private void drawLocks() {
@@ -96,6 +120,9 @@ final class QueueOwner {
             defined = Optional.empty();
             set(QueueSetting.LOCK_MS, 700);
             set(QueueSetting.MAX_LOCKS, 2_000);
+            if (!hasLetters) {
+                dropDead();
+            }
         }
     }
 
@@ -104,7 +131,7 @@ final class QueueOwner {
             define();
             partitions().forEach(this::skipLongLoss);
         } else if (!isCalm && prng.nextInt(changesOneIn) == 0) {
-            switch (prng.nextInt(6)) {
+            switch (checker.expectsHoldBy(name) ? 1 + prng.nextInt(5) : prng.nextInt(6)) {
                 case 0 ->
                     this.<Boolean>ask(
                             QueueActions.delete(name), (admin, done) -> admin.delete(name, done), deleted -> define());
@@ -166,6 +193,10 @@ final class QueueOwner {
                         grant.service(QueueAdminApi.class).orRefuse(done, admin -> request.accept(admin, done)),
                 result -> result.ifOkOrElse(
                         onDone, refusal -> world.note(() -> "the owner of " + name + " gets " + refusal)));
+    }
+
+    boolean hasTrimmedAll() {
+        return defined.filter(checker::hasTrimmedAll).isPresent();
     }
 
     long backlog() {

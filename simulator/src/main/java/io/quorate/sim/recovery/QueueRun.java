@@ -6,10 +6,12 @@ import io.quorate.node.api.ClusterView.TopicView;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.ProducerEpoch;
+import io.quorate.node.api.QueueSetting;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.api.TransactionRef;
 import io.quorate.node.cluster.queue.QueueDefinition;
@@ -37,6 +39,7 @@ import io.quorate.wire.RecordHeader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -51,6 +54,13 @@ public final class QueueRun {
     private static final String TOPIC = "jobs";
     private static final String PROBE = "probe";
     private static final int KEYS = 5;
+    private static final long RETENTION_MILLIS = 300;
+
+    /** Just below the critical watermark: appends are refused, and the queues go on. */
+    private static final long NEARLY_ENOUGH_BYTES = (16 << 20) - (128 << 10);
+
+    /** Each node has measured its disk by then. */
+    private static final int MEASURED_MILLIS = 1_100;
 
     /** A few commits take less. A queue that waits for its housekeeping often takes more. */
     private static final int PROMPT_MILLIS = 150;
@@ -67,6 +77,7 @@ public final class QueueRun {
         NONE,
         TRIMS,
         BY_QUEUE,
+        RETENTION,
         COMPACTION
     }
 
@@ -127,6 +138,9 @@ public final class QueueRun {
         transactions.ifPresent(writer -> init("writer"));
         queues.finishAll(cluster::pass);
         long convergenceMillis = cluster.time.nowMillis() - calmMillis;
+        if (cleanup == Cleanup.BY_QUEUE && queues.hasLetters()) {
+            drainOnFullDisks();
+        }
         if (cluster.oneIn(3) || transactions.isPresent()) {
             probe(cluster.any(partitions));
         }
@@ -149,8 +163,12 @@ public final class QueueRun {
                 switch (cleanup) {
                     case NONE, TRIMS -> TopicSettings.DEFAULT;
                     case BY_QUEUE -> queues.trimmedByQueue();
+                    case RETENTION -> TopicSettings.DEFAULT.with(TopicSetting.RETENTION_MS, RETENTION_MILLIS);
                     case COMPACTION -> KeyedRecords.SETTINGS;
                 };
+        if (cleanup == Cleanup.RETENTION || cleanup == Cleanup.COMPACTION) {
+            queues.expectHold();
+        }
         TopicView topic = ask(
                 "the topic",
                 (api, answer) -> api.createTopic(
@@ -158,7 +176,7 @@ public final class QueueRun {
         topic.partitions().forEach(view -> partitions.add(new TopicPartition(TOPIC, view.partition(), view.groupId())));
         cluster.await("the queues", () -> {
             queues.step();
-            return queues.areDefined();
+            return queues.areFinished();
         });
     }
 
@@ -283,12 +301,41 @@ public final class QueueRun {
         cluster.network.echo(node.id(), groupId, 500 + prng.nextInt(1_000));
     }
 
+    /** Jobs have filled all disks. Workers must then finish them, also those that they reject, so that the topic makes room. */
+    private void drainOnFullDisks() {
+        cluster.await("the topic of the letters", () -> {
+            queues.step();
+            return cluster.nodes.stream().allMatch(node -> node.api().topic(QueueClients.LETTERS) instanceof Result.Ok);
+        });
+        for (int left = 8; left > 0; left--) {
+            append(cluster.any(partitions), Payload.wrap(drawBatch().build(0, 0, 0)));
+        }
+        cluster.note(0, "! all disks are full");
+        cluster.nodes.forEach(node -> node.disk().leaveFree(NEARLY_ENOUGH_BYTES));
+        cluster.pass(MEASURED_MILLIS);
+        for (int left = 10; left > 0; left--) {
+            queues.step();
+            cluster.pass(QueueClients.STEP_MILLIS);
+        }
+        queues.finishAll(cluster::pass);
+        queues.setCalm(true);
+        cluster.await("the trim of all finished records", () -> {
+            queues.step();
+            return queues.hasTrimmedAll();
+        });
+        cluster.sightings.met(RareState.QUEUE_DRAINED_FULL_DISKS);
+        faults.end();
+        cluster.pass(MEASURED_MILLIS);
+    }
+
     // ---- promptness
 
     /** Workers that ask again and again would hide a queue that fails to wake them. So one waits alone, on a queue of its own. */
     private void probe(TopicPartition partition) {
+        QueueAdminApi.Edit atEnd = new QueueAdminApi.Edit(
+                Map.of(QueueSetting.START.name(), QueueSetting.LATEST), List.of(TOPIC), List.of(), true, false);
         this.<QueueDefinition>ask("a further queue", (api, answer) -> api.service(QueueAdminApi.class)
-                .orRefuse(answer, admin -> admin.subscribe(PROBE, List.of(TOPIC), answer)));
+                .orRefuse(answer, admin -> admin.alter(PROBE, atEnd, answer)));
         cluster.await("a leader", () -> leaderOf(partition).isPresent());
         UncheckedNode leader = leaderOf(partition).orElseThrow();
         long generation = generationOf(partition);
