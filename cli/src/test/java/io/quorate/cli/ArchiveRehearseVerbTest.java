@@ -192,6 +192,20 @@ class ArchiveRehearseVerbTest {
     }
 
     @Test
+    @DisplayName("fails for a backup that has stopped long ago, without any option")
+    void stopped() throws IOException {
+        Path fixture = Path.of("../node/server/src/test/resources/fixtures/archive-1");
+        try (Stream<Path> files = Files.walk(fixture)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, directory.resolve("stopped").resolve(fixture.relativize(file)));
+            }
+        }
+
+        assertSays(3, "stopped", "--max-age is 10m", "FAILED");
+        assertSays(0, "stopped --max-age 36500d", "passed");
+    }
+
+    @Test
     @DisplayName("goes past the last receipt on request, and warns of that")
     void pastReceipt() throws IOException {
         assertSays(0, "archive --past-receipt -o json", "result:passed", "no receipt covers the restored time");

@@ -137,7 +137,7 @@ class ArchiveRestoreVerbTest {
     }
 
     @Test
-    @DisplayName("goes back behind a damaged newest receipt, and warns of it, as verify does")
+    @DisplayName("goes back behind a damaged newest receipt, but only by choice, and names it as verify does")
     void damagedReceipt() throws IOException {
         List<Path> receipts = receiptsIn(copyOfArchive("damaged"));
         Path newest = receipts.get(receipts.size() - 1);
@@ -147,6 +147,7 @@ class ArchiveRestoreVerbTest {
 
         assertSays(0, "may have later records", plan);
         assertSays(0, newest.getFileName().toString(), plan);
+        assertSays(5, "add --past-receipt to take all", cli().run("archive", "restore", "damaged", "new"));
         assertSays(3, newest.getFileName().toString(), cli().run("archive", "verify", "damaged"));
     }
 
@@ -188,7 +189,7 @@ class ArchiveRestoreVerbTest {
     }
 
     @Test
-    @DisplayName("warns of a time that the clocks have shown twice, but only if --at names it")
+    @DisplayName("stops at a time that the clocks have shown twice, but only if --at names it")
     void timeShownTwice() throws IOException {
         Bucket bucket = bucketIn(copyOfArchive("twice"));
         Folder folder = Folder.list(bucket).get(0);
@@ -209,6 +210,33 @@ class ArchiveRestoreVerbTest {
         assertSays(0, "shown this time twice", cli().run(chosen.split(" ", -1)));
         assertSays(0, "shown this time twice", cli().run((chosen + " -o json").split(" ", -1)));
         assertLacks("shown this time twice", cli().run(command.split(" ", -1)));
+        String real = chosen.replace("new --dry-run", "once");
+        assertSays(5, "add --accept-loss", cli().run(real.split(" ", -1)));
+        assertSays(0, "restored;", cli().run((real + " --accept-loss").split(" ", -1)));
+    }
+
+    @Test
+    @Timeout(300)
+    @DisplayName("stops for a choice if retention would delete restored records, and changes nothing")
+    void pastRetention() throws IOException, InterruptedException {
+        Path archive = Files.createDirectory(directory.resolve("aged"));
+        try (QuorateServer server = OneNode.start(
+                Files.createDirectory(directory.resolve("ageing")),
+                Map.of(
+                        "QUORATE_ARCHIVE_URL", archive.toString(),
+                        "QUORATE_ARCHIVE_INTERVAL_MS", "100",
+                        "QUORATE_LOG_RETENTION_CHECK_INTERVAL_MS", "600000"))) {
+            CliUnderTest client = new CliUnderTest(directory, Map.of("QUORATE_BOOTSTRAP", server.clientAddress()));
+            assertSays(0, "", client.run("topic", "create", "events", "--retention", "1ms", "--timeout", "120s"));
+            assertSays(0, "", client.withInput("old\n").run("append", "events", "--timeout", "120s"));
+            awaitReceipt(archive);
+        }
+
+        assertSays(
+                5, "older than the retention.ms of events", cli().run("archive", "restore", "aged", "kept", "--yes"));
+        assertFalse(Files.isDirectory(directory.resolve("kept")));
+        assertSays(0, "lose their retention.ms", cli().run("archive", "restore", "aged", "kept", "--lift-retention"));
+        assertSays(0, "deletes restored", cli().run("archive", "restore", "aged", "trimmed", "--apply-retention"));
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.archive.restore.ClusterRestore;
+import io.quorate.node.archive.restore.Folder;
 import io.quorate.node.archive.restore.Loss;
 import io.quorate.node.archive.restore.RestoreRequest;
 import io.quorate.node.archive.restore.RestoredTopic;
@@ -55,6 +56,11 @@ final class RehearseVerb extends Verb {
     /** About the size of an empty log. */
     private static final long LOG_BYTES = 128 << 10;
 
+    private static final int MAX_AGE_INTERVALS = 3;
+
+    /** Leaves time for a restart of the nodes, and for a clock that differs from theirs. */
+    private static final int LEAST_MAX_AGE_MINUTES = 10;
+
     private static final String OTHER_SCRATCH = "give --scratch a writable directory with room, outside of the archive";
 
     @Mixin
@@ -90,7 +96,8 @@ final class RehearseVerb extends Verb {
             names = "--max-age",
             paramLabel = "DURATION",
             converter = Durations.class,
-            description = "Fail if the restored time is longer ago, such as 10m. Default: no limit.")
+            description =
+                    "Fail if the restored time is longer ago, such as 10m. Default: 3 intervals of the archive, and at least 10m; with --at, no limit.")
     private @Nullable Duration maxAge;
 
     @Option(
@@ -149,7 +156,7 @@ final class RehearseVerb extends Verb {
                         true, isPastReceipt, sampleBytes == Long.MAX_VALUE ? RestoreRequest.Reach.USUAL_READ_BYTES : 0),
                 users.folder());
         try (Scratch scratch = openScratch(config)) {
-            ClusterRestore restore = bucket.with(context, opened -> restore(opened, scratch.path(), request));
+            ClusterRestore restore = bucket.with(context, opened -> restore(opened, config, scratch.path(), request));
             try (IsolatedNode node = new IsolatedNode(
                     scratch.path(),
                     restore.order().getClusterId(),
@@ -213,15 +220,16 @@ final class RehearseVerb extends Verb {
         }
     }
 
-    private ClusterRestore restore(Bucket opened, Path directory, RestoreRequest request) {
+    private ClusterRestore restore(Bucket opened, ArchiveConfig config, Path directory, RestoreRequest request) {
         long now = System.currentTimeMillis();
         ClusterRestore restore = ClusterRestore.plan(new NioDisk(), directory, opened, request, new Threads(), now);
         long ageMillis = Math.max(0, now - restore.order().getAtMs());
         report.onPlan(restore.order(), ageMillis, restore.partitionsWithMore());
-        if (maxAge != null && ageMillis > maxAge.toMillis()) {
-            report.problem("the restored time was " + TimeSpan.age(ageMillis) + " ago, and --max-age is "
-                    + TimeSpan.format(maxAge) + "; `quorate cluster status` says why a backup is late");
-        }
+        ageLimit(restore.history().folder().orElseThrow(), config)
+                .filter(limit -> ageMillis > limit.toMillis())
+                .ifPresent(limit -> report.problem("the restored time was " + TimeSpan.age(ageMillis)
+                        + " ago, and --max-age is " + TimeSpan.format(limit)
+                        + "; `quorate cluster status` says why a backup is late"));
         restore.passedOver().forEach(fault -> report.warn("the archive may have later records: " + fault.getMessage()));
         restore.losses().forEach(loss -> report.problem(loss.sentence()));
         if (restore.isPastReceipt()) {
@@ -246,6 +254,16 @@ final class RehearseVerb extends Verb {
         restore.run(new SecureRandom().nextLong(), now, bytes -> checkRunning());
         report.endStep("restore");
         return restore;
+    }
+
+    private Optional<Duration> ageLimit(Folder folder, ArchiveConfig config) {
+        if (maxAge != null || at != null) {
+            return Optional.ofNullable(maxAge);
+        }
+        Duration interval = Duration.ofMillis(
+                Math.max(folder.intervalMillis(), config.interval().toMillis()));
+        return Optional.of(Duration.ofMinutes(Math.max(
+                LEAST_MAX_AGE_MINUTES, interval.multipliedBy(MAX_AGE_INTERVALS).toMinutes())));
     }
 
     private void read(ClusterRestore restore, NodeReader node) {

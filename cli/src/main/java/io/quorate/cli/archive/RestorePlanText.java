@@ -22,7 +22,13 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /** The plan of a restore, as an operator reads it. */
-record RestorePlanText(ClusterRestore restore, String url, Path directory, boolean liftsRetention, long nowMillis) {
+record RestorePlanText(
+        ClusterRestore restore,
+        String url,
+        Path directory,
+        boolean liftsRetention,
+        List<OpenChoice> choices,
+        long nowMillis) {
 
     private static final int NAMED_TOPICS = 10;
 
@@ -119,8 +125,7 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                 .ifPresent(names -> warnings.add(
                         liftsRetention
                                 ? "these topics lose their retention.ms, and grow until you set it again: " + names
-                                : "retention.ms deletes restored records of these topics at once, unless you add"
-                                        + " --lift-retention: " + names));
+                                : "retention.ms deletes restored records of these topics at once: " + names));
         named(RestoredTopic::mayLackEnd)
                 .ifPresent(names -> warnings.add(
                         "these topics were deleted soon after that time, and may lack their last records: " + names));
@@ -136,6 +141,7 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
         if (freeBytes < copiedBytes() + fetchedBytes()) {
             warnings.add("the disk of " + directory + " has only " + size(freeBytes) + " free");
         }
+        choices.forEach(choice -> warnings.add("the restore needs a choice: " + choice.loss() + "; " + choice.cure()));
         return warnings;
     }
 
@@ -205,7 +211,7 @@ record RestorePlanText(ClusterRestore restore, String url, Path directory, boole
                 .toList());
     }
 
-    private static Optional<String> listed(List<String> names) {
+    static Optional<String> listed(List<String> names) {
         return names.stream()
                 .limit(NAMED_TOPICS)
                 .reduce((some, next) -> some + ", " + next)

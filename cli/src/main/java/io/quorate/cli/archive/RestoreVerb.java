@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
         header = "Restore a whole cluster to a time, or fork it.",
         description = {
             "It writes the data directory of one node. The others start on empty directories, and copy their replicas from it.",
-            "It prints its plan first, and only reads the archive. After an interruption, the same command finishes it.",
+            "It prints its plan first, stops for a choice if records would be lost, and only reads the archive. After an interruption, the same command finishes it.",
             "A node's configuration, from --config or the environment, gives the defaults."
         })
 final class RestoreVerb extends Verb {
@@ -80,6 +80,11 @@ final class RestoreVerb extends Verb {
     @Option(names = "--lift-retention", description = "Remove each retention.ms that would delete restored records.")
     private boolean liftsRetention;
 
+    @Option(
+            names = "--apply-retention",
+            description = "Keep each retention.ms, and let it delete restored records at once.")
+    private boolean appliesRetention;
+
     @Mixin
     private final ReachOptions reach = new ReachOptions();
 
@@ -118,6 +123,9 @@ final class RestoreVerb extends Verb {
     }
 
     private RestoreRequest requestFor(ConfiguredNode node) {
+        if (liftsRetention && appliesRetention) {
+            throw CliException.usage("--lift-retention and --apply-retention exclude each other", "give one of them");
+        }
         if (clusterId != null && !PlainName.FORM.matcher(clusterId).matches()) {
             throw CliException.usage("--cluster-id \"" + clusterId + "\" is no name", "write " + PlainName.LIMITS);
         }
@@ -157,7 +165,8 @@ final class RestoreVerb extends Verb {
         }
         long now = System.currentTimeMillis();
         ClusterRestore restore = ClusterRestore.plan(disk, path, opened, request, new Threads(), now);
-        RestorePlanText plan = new RestorePlanText(restore, opened.url(), path, request.liftsRetention(), now);
+        List<OpenChoice> choices = OpenChoice.allOf(restore, request, appliesRetention);
+        RestorePlanText plan = new RestorePlanText(restore, opened.url(), path, request.liftsRetention(), choices, now);
         if (!output.isJson()) {
             plan.lines().forEach(terminal()::println);
             terminal().flush();
@@ -165,6 +174,9 @@ final class RestoreVerb extends Verb {
         if (dryRun) {
             plan.warnings().forEach(warning -> terminal().error("warning: " + warning));
             return end(plan.json(), "planned", "nothing was changed");
+        }
+        if (!choices.isEmpty()) {
+            throw OpenChoice.refusal(choices);
         }
         confirmation.require(terminal(), plan.warnings());
         AtomicLong copied = new AtomicLong();

@@ -70,6 +70,14 @@ public interface Disk {
     /** Creates the directory and its missing parents, and makes their names durable. */
     void createDirectories(Path directory) throws IOException;
 
+    /**
+     * Gives a directory the mode 0700 if every user of the machine could enter it. If it or its parent admits only a group,
+     * somebody has chosen that, and it stays.
+     */
+    default void closeToOthers(Path directory) throws IOException {
+        // Only a real file system has other users.
+    }
+
     /** Renames a file atomically, and replaces the target if it exists. A directory can get an unused name. */
     void rename(Path from, Path to) throws IOException;
 

@@ -18,6 +18,9 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -134,6 +137,19 @@ public final class NioDisk implements Disk {
     public OptionalLong fileBytes(Path path) throws IOException {
         BasicFileAttributes found = Files.readAttributes(path, BasicFileAttributes.class);
         return found.isDirectory() ? OptionalLong.empty() : OptionalLong.of(found.size());
+    }
+
+    @Override
+    public void closeToOthers(Path directory) throws IOException {
+        if (Files.getFileAttributeView(directory, PosixFileAttributeView.class) != null
+                && admitsOthers(directory)
+                && admitsOthers(directory.resolve("..").normalize())) {
+            Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+        }
+    }
+
+    private static boolean admitsOthers(Path directory) throws IOException {
+        return Files.getPosixFilePermissions(directory.toAbsolutePath()).contains(PosixFilePermission.OTHERS_EXECUTE);
     }
 
     @Override

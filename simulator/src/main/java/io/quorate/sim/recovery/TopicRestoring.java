@@ -3,6 +3,7 @@ package io.quorate.sim.recovery;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.api.RestoreApi;
 import io.quorate.node.archive.api.TopicRestore;
@@ -14,6 +15,7 @@ import io.quorate.sim.machine.UncheckedNode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -32,6 +34,7 @@ final class TopicRestoring {
     private static final int SKEW_MILLIS = 1_000;
 
     private static final Pattern NEWEST_NAMESAKE = Pattern.compile("several topics \\S+ add --at (\\S+)");
+    private static final Pattern SAME_RETENTION = Pattern.compile("--retention (\\S+) deletes them");
 
     private final UncheckedCluster cluster;
     private final Faults faults;
@@ -41,6 +44,7 @@ final class TopicRestoring {
     private final ClusterClients.Promises promised;
     private final String name;
     private boolean isDone;
+    private TopicSettings.Change settings = TopicSettings.Change.NONE;
 
     /** 0 until a refusal asks for a time. */
     private long atMillis;
@@ -104,7 +108,7 @@ final class TopicRestoring {
     }
 
     private TopicRestore.Request request() {
-        return new TopicRestore.Request(topic, name, atMillis, TopicSettings.Change.NONE, false);
+        return new TopicRestore.Request(topic, name, atMillis, settings, false);
     }
 
     /** The owner of a queue creates its deleted topic of dead letters again. The operator then chooses the last one. */
@@ -113,6 +117,11 @@ final class TopicRestoring {
         Matcher choice = NEWEST_NAMESAKE.matcher(refusal.message());
         if (choice.find()) {
             atMillis = Instant.parse(choice.group(1)).toEpochMilli();
+        }
+        Matcher retention = SAME_RETENTION.matcher(refusal.message());
+        if (retention.find()) {
+            settings.with(Map.of(TopicSetting.RETENTION_MS.name(), retention.group(1)))
+                    .ifOkOrElse(chosen -> settings = chosen, chosenBefore -> {});
         }
     }
 

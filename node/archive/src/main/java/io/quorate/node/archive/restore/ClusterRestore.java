@@ -293,6 +293,11 @@ public final class ClusterRestore {
         return point.millis() == point.folder().untilMillis() ? point.partitionsWithMore() : 0;
     }
 
+    /** See {@link RestorePoint#omission}. */
+    public Optional<String> omission() {
+        return point.omission();
+    }
+
     /** The offset after the last restored record of a partition. */
     public long nextOffsetOf(long groupId) {
         return holdings.of(groupId).cut().nextOffset();

@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * One life of a cluster in the bucket.
@@ -31,6 +32,7 @@ import java.util.stream.Collectors;
  * @param last the content of the newest
  */
 public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveReceipt last) {
+    private static final int MEASURED_PAUSES = 9;
 
     /** The folders that have an intact receipt, the latest life of each cluster last. */
     public static List<Folder> list(Bucket bucket) {
@@ -150,6 +152,16 @@ public record Folder(Bucket bucket, long id, List<Receipt> receipts, ArchiveRece
 
     public long untilMillis() {
         return last.getUntilMs();
+    }
+
+    /** The usual time between the last receipts; 0 if there is only one. A receipt does not state the interval of its cluster. */
+    public long intervalMillis() {
+        long[] pauses = IntStream.range(Math.max(1, receipts.size() - MEASURED_PAUSES), receipts.size())
+                .mapToLong(place -> receipts.get(place).untilMillis()
+                        - receipts.get(place - 1).untilMillis())
+                .sorted()
+                .toArray();
+        return pauses.length == 0 ? 0 : Math.max(0, pauses[(pauses.length - 1) / 2]);
     }
 
     public boolean covers(long millis) {

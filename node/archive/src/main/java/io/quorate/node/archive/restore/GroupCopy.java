@@ -57,9 +57,10 @@ final class GroupCopy implements AutoCloseable {
             }
             onCopied.accept(entry.sizeBytes());
         });
-        // A base without packs has only trimmed records.
-        if (!cut.manifest().base().packs().isEmpty()) {
-            hold(checked.rescued().isEmpty() ? cut.manifest().base() : rescue(checked, random), snapshot);
+        Manifest base = cut.manifest().base();
+        // Compaction leaves no pack of aborted records. The floor then tells that the log need not have their offsets.
+        if (!base.packs().isEmpty() || base.startOffset() < base.floor()) {
+            hold(checked.rescued().isEmpty() ? base : rescue(checked, random), snapshot);
         }
     }
 

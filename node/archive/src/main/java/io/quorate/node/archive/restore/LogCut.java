@@ -95,6 +95,9 @@ final class LogCut {
     /** The last batch that is stamped after the last receipt was written, as it is if the clocks were set back meanwhile. */
     private long futureIndex;
 
+    /** The last such batch that the receipt names. */
+    private long vouchedFutureIndex;
+
     private boolean isAhead;
     private boolean hasMore;
     private boolean mayHideEffects;
@@ -163,6 +166,11 @@ final class LogCut {
     /** Whether the archive has entries that the receipt does not name, or records that only a wrong stamp keeps out. */
     boolean hasMore() {
         return hasMore || futureIndex > index;
+    }
+
+    /** Whether the cut leaves out records that the receipt names, because they are stamped after it was written. */
+    boolean leavesOutVouched() {
+        return vouchedFutureIndex > index;
     }
 
     /**
@@ -414,6 +422,7 @@ final class LogCut {
         if (entry.nextOffset() > entry.baseOffset()
                 && entry.timestampMillis() > folder.last().getWrittenMs()) {
             futureIndex = entry.index();
+            vouchedFutureIndex = isVouched ? futureIndex : vouchedFutureIndex;
         }
         isAhead |= entry.index() > index && isLater;
         if (!isAhead) {

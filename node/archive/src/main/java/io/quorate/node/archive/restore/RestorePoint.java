@@ -46,6 +46,9 @@ public final class RestorePoint {
     /** Each attempt to leave out a late end reads the tails again. */
     private static final int MAX_ATTEMPTS = 16;
 
+    /** Receipts count as stopped after this time and two intervals, as for the status. */
+    private static final long STALL_MILLIS = 60_000;
+
     /** Reads several logs, perhaps at once. It returns when all are read, or throws the failure of one. */
     public interface Workers {
         Workers ONE = new Workers() {
@@ -141,6 +144,7 @@ public final class RestorePoint {
     private final Causes causes;
     private final List<Loss> losses;
     private final long partitionsWithMore;
+    private final boolean leavesOutVouched;
 
     /** By group id: ends that were archived between two receipts. */
     private final Map<Long, ArchivedEnd> flushedEnds = new TreeMap<>();
@@ -221,6 +225,7 @@ public final class RestorePoint {
                 .filter(log ->
                         log.hasMore() && InternalTopic.holdsRecords(log.name().topic()))
                 .count();
+        leavesOutVouched = logs.values().stream().anyMatch(LogCut::leavesOutVouched);
         logs.put(first.name().groupId(), ofRegistry);
         losses = cuts.values().stream()
                 .flatMap(cut -> Objects.requireNonNull(logs.get(cut.name().groupId())).lossOf(cut).stream())
@@ -546,6 +551,23 @@ public final class RestorePoint {
     /** Counts the partitions of which the archive has more than the receipt covers. */
     public long partitionsWithMore() {
         return partitionsWithMore;
+    }
+
+    /**
+     * Says why the time of the last receipt leaves out more records than those of an unfinished round; empty if it does not. Reads
+     * the bucket.
+     */
+    public Optional<String> omission() {
+        if (partitionsWithMore == 0 || isPastReceipt() || millis > folder.untilMillis()) {
+            return Optional.empty();
+        }
+        long lastMillis = folder.lastEntryMillis(workers);
+        boolean hasStalled = lastMillis - folder.untilMillis() > 2 * folder.intervalMillis() + STALL_MILLIS;
+        return Optional.of((hasStalled ? "the receipts have stopped" : "the clocks were set back") + ", so "
+                        + partitionsWithMore + " of the partitions have records after the last receipt's time "
+                        + Instant.ofEpochMilli(millis) + "; the archive goes on until "
+                        + Instant.ofEpochMilli(lastMillis))
+                .filter(sentence -> hasStalled || leavesOutVouched);
     }
 
     /** The registry at its cut. */

@@ -83,7 +83,8 @@ public record RestoredTopic(
         return (long) bytes;
     }
 
-    static boolean isPastRetention(GroupCut cut, TopicSettings settings, long nowMillis) {
+    /** Whether {@code retention.ms} would delete some of the records at once. Reads the bucket. */
+    public static boolean isPastRetention(GroupCut cut, TopicSettings settings, long nowMillis) {
         long retention = settings.get(TopicSetting.RETENTION_MS);
         return retention > 0 && !settings.isRetentionOff() && beginsBefore(cut, nowMillis - retention);
     }

@@ -207,7 +207,11 @@ public record Base(Shelf shelf, Manifest manifest) {
     public Optional<StoredBatch> findKey(byte[] key) {
         KeyHash hash = new KeyHash.Hasher().of(key);
         for (int i = manifest.packs().size() - 1; i >= 0; i--) {
-            try (PackReader reader = new PackReader(shelf, manifest.packs().get(i))) {
+            Pack pack = manifest.packs().get(i);
+            if (pack.isVerbatim()) {
+                continue;
+            }
+            try (PackReader reader = new PackReader(shelf, pack)) {
                 Optional<StoredBatch> found =
                         reader.findKey(hash).filter(batch -> OpenBatch.of(batch).hasKey(key));
                 if (found.isPresent()) {

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -73,6 +74,7 @@ public final class DirectoryBucket implements Bucket {
                     for (int slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1)) {
                         disk.createDirectories(root.resolve(key.substring(0, slash)));
                     }
+                    closeToOthers(key);
                     return new Writing(key, temporary, disk.create(temporary));
                 } catch (NoSuchFileException | FileAlreadyExistsException removed) {
                     if (attempt == CREATIONS) {
@@ -188,6 +190,25 @@ public final class DirectoryBucket implements Bucket {
             }
         } catch (NoSuchFileException | DirectoryNotEmptyException settled) {
             // The folder is gone, or still in use.
+        }
+    }
+
+    /** The folder of a cluster has its records, and the hashes of its passwords. The root may serve others too. */
+    private void closeToOthers(String key) throws IOException {
+        try {
+            if (key.contains("/")) {
+                disk.closeToOthers(topOf(key));
+            }
+        } catch (NoSuchFileException removed) {
+            throw removed;
+        } catch (FileSystemException refused) {
+            throw new BucketException(
+                    Kind.REFUSING,
+                    key,
+                    "cannot write in " + root + ": every user of this machine could read it, and " + topOf(key)
+                            + " cannot be given the mode 0700",
+                    "run `chmod o-rwx` on the directory, or mount it with such a mode",
+                    refused);
         }
     }
 

@@ -28,6 +28,8 @@ import java.util.function.Consumer;
  *   <li>If the log has no record of the key, the packs are asked.
  * </ol>
  *
+ * <p>Packs without an index of keys count as a part of the log.
+ *
  * <p>The floor may rise between two steps. A search that the floor has passed begins again, because a record in the base
  * may have been replaced by one beyond the search's end.
  */
@@ -70,6 +72,9 @@ final class ValueLookup {
 
         /** Where the search of the log goes on. */
         long searchOffset = NO_SEARCH;
+
+        /** The search relies on the packs for the offsets before this one. */
+        long keyedTo;
 
         long searchedLog;
         Optional<Match> last = Optional.empty();
@@ -150,12 +155,14 @@ final class ValueLookup {
     }
 
     private long firstInLog() {
-        return Math.max(log.baseFloor(), log.startOffset());
+        return Math.max(log.keyedTo(), log.startOffset());
     }
 
     private void renewIndex() {
         if (indexedLog != log.replacements()
                 || firstInLog() > index.nextOffset()
+                // A repair has put packs of the archive in the place of indexed ones.
+                || firstInLog() < index.fromOffset()
                 // After an accepted loss, the leader may have reopened a transaction.
                 || index.nextOffset() > Math.max(firstInLog(), log.stableOffset())) {
             indexedLog = log.replacements();
@@ -219,12 +226,15 @@ final class ValueLookup {
 
     /** Takes the next step. Returns false if that needs a turn, and there is none. */
     private boolean goOn(Lookup lookup) {
-        if (lookup.searchOffset >= firstInLog() && lookup.searchedLog == log.replacements()) {
+        if (lookup.searchOffset >= firstInLog()
+                && lookup.keyedTo <= firstInLog()
+                && lookup.searchedLog == log.replacements()) {
             return lookup.searchOffset < lookup.endOffset ? search(lookup) : askBaseUnlessFound(lookup);
         }
         endSearch(lookup);
         lookup.endOffset = index.nextOffset();
         lookup.searchedLog = log.replacements();
+        lookup.keyedTo = firstInLog();
         long offset = index.find(lookup.hash);
         if (offset >= firstInLog()) {
             return readAt(offset, lookup);

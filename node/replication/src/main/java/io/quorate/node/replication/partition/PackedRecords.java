@@ -35,7 +35,7 @@ final class PackedRecords {
     // The marks ask for each response, so the walks over the packs are done once for each manifest.
     private Manifest walked = Manifest.NONE;
     private long verbatimFrom;
-    private long verbatimTo;
+    private long keyedTo;
 
     PackedRecords(Replica replica, ReadTasks tasks) {
         this.replica = replica;
@@ -48,18 +48,24 @@ final class PackedRecords {
         return replica.base().isLost() ? replica.base().floor() : verbatimFrom;
     }
 
+    /** The packs before this offset have an index of keys. */
+    long keyedTo() {
+        walk();
+        return replica.base().isLost() ? replica.base().floor() : keyedTo;
+    }
+
     @SuppressWarnings("ReferenceEquality") // To compare the rows would take as long as the walk.
     private void walk() {
         Manifest manifest = replica.base().manifest();
         if (manifest != walked) {
             walked = manifest;
             verbatimFrom = manifest.floor();
-            verbatimTo = 0;
+            keyedTo = manifest.floor();
             for (int at = manifest.packs().size() - 1; at >= 0; at--) {
                 Pack pack = manifest.packs().get(at);
                 if (pack.isVerbatim()) {
                     verbatimFrom = pack.nextOffset() == verbatimFrom ? pack.baseOffset() : verbatimFrom;
-                    verbatimTo = Math.max(verbatimTo, pack.nextOffset());
+                    keyedTo = pack.baseOffset();
                 }
             }
         }
@@ -135,18 +141,7 @@ final class PackedRecords {
     }
 
     /** See {@link PartitionLog#scanPacked}. */
-    <T> boolean scanKey(
-            byte[] key,
-            long startOffset,
-            Runnable onTurn,
-            Function<Chunk, Result<T>> work,
-            Consumer<Result<T>> answer) {
-        walk();
-        if (verbatimTo > startOffset) {
-            Result<T> refused = new Result.Refused<>(PartitionRefusals.keysNotIndexed(replica.name()));
-            replica.context().loop().execute(() -> answer.accept(refused));
-            return true;
-        }
+    <T> boolean scanKey(byte[] key, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
         Function<Base, Chunk> find =
                 base -> chunkOf(base, base.findKey(key).stream().toList(), Sweep.NONE);
         return tasks.inTurn(onTurn, () -> start(find), work, answer, orCold(find.andThen(work), answer));

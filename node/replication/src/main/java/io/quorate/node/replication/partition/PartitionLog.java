@@ -336,10 +336,15 @@ public class PartitionLog {
         return inTurn(onTurn, reading, work, answer, fault -> tasks.refuse(fault, answer));
     }
 
-    /** Like {@link #scan}, for the batch with the last record of a key below the floor. The chunk may have none. */
+    /** The packs before this offset have an index of keys. Those of a restore or of tiering have none at first. */
+    public long keyedTo() {
+        return packed.keyedTo();
+    }
+
+    /** Like {@link #scan}, for the batch with the last record of a key before {@link #keyedTo}. The chunk may have none. */
     public <T> boolean scanPacked(
             byte[] key, Runnable onTurn, Function<Chunk, Result<T>> work, Consumer<Result<T>> answer) {
-        return packed.scanKey(key, startOffset(), onTurn, work, answer);
+        return packed.scanKey(key, onTurn, work, answer);
     }
 
     /** Like {@link #scan}, for an offset in a pack, and a reader that chooses its batches. */

@@ -292,14 +292,6 @@ public final class PartitionRefusals {
                 .retryAfter(SHORTAGE_RETRY_MILLIS);
     }
 
-    static Refusal keysNotIndexed(GroupName group) {
-        return Refusal.of(
-                        Reason.OVERLOADED,
-                        "compaction has not indexed the keys of the archived records of " + group.label()
-                                + "  yet; ask again later; if the topic has a min.compaction.lag.ms, that must pass first")
-                .retryAfter(SHORTAGE_RETRY_MILLIS);
-    }
-
     static Refusal readEnded(GroupName group) {
         return Refusal.of(
                         Reason.NO_LEADER,

@@ -23,6 +23,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("A bucket in a directory")
 class DirectoryBucketTest extends BucketContract {
@@ -76,6 +79,21 @@ class DirectoryBucketTest extends BucketContract {
                 "cannot list in " + mount + ": the directory does not exist; create or mount it",
                 assertThrows(BucketException.class, () -> at(mount).list("", ""))
                         .getMessage());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rwxr-xr-x, rwxr-xr-x, rwx------", "rwxr-xr-x, rwxr-x---, rwxr-x---", "rwxrwx---, rwxrwxr-x, rwxrwxr-x"
+    })
+    @DisplayName("closes its folder to other users, unless only a group can enter it anyway:")
+    void closed(String ofRoot, String ofFolder, String expected) throws IOException {
+        Path folder = Files.createDirectory(root.resolve("a"));
+        Files.setPosixFilePermissions(root, PosixFilePermissions.fromString(ofRoot));
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString(ofFolder));
+
+        put("a/1/pack", bytes(3));
+
+        assertEquals(expected, PosixFilePermissions.toString(Files.getPosixFilePermissions(folder)));
+        assertEquals(ofRoot, PosixFilePermissions.toString(Files.getPosixFilePermissions(root)));
     }
 
     @Test

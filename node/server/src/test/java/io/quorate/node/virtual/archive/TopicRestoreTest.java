@@ -716,7 +716,7 @@ class TopicRestoreTest {
 
     @Test
     @DisplayName(
-            "that was deleted at a time that the clocks have shown twice has all records, and warns only of another time")
+            "that was deleted at a time that the clocks have shown twice has all records, and refuses only another time")
     void deletedAtTimeShownTwice() {
         create(TopicSettings.DEFAULT, 3);
         cluster.run(50_000);
@@ -735,10 +735,9 @@ class TopicRestoreTest {
         String whole = ask(COPY.topic(), 0, true).value().plan().toString();
         long deletedMillis = Instant.parse(whole.replaceFirst(".*when it was deleted, at ([^,]+),.*", "$1"))
                 .toEpochMilli();
-        String before =
-                ask(COPY.topic(), deletedMillis - 1, true).value().plan().toString();
+        String before = ask(COPY.topic(), deletedMillis - 1, true).refusal().message();
 
-        assertTrue(before.contains("may have shown this time twice"), before);
+        assertTrue(before.contains("may have shown this time twice") && before.contains("--accept-loss"), before);
         assertEquals(
                 whole, ask(COPY.topic(), deletedMillis, true).value().plan().toString());
         assertFalse(whole.contains("twice"), whole);

@@ -17,6 +17,7 @@ import io.quorate.node.archive.restore.Holdings;
 import io.quorate.node.archive.restore.Loss;
 import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.archive.restore.RestoredTopic;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchiveManifest;
@@ -65,7 +66,8 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
             StoredArchive archive,
             TopicRestore.Request request,
             long flushedMillis,
-            List<ArchivedEnd> flushed) {
+            List<ArchivedEnd> flushed,
+            long nowMillis) {
         List<Long> formers = new ArrayList<>();
         archive.getFormersList().stream()
                 .filter(former -> former.getClusterId().equals(archive.getClusterId()))
@@ -116,7 +118,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         }
         return all.isEmpty()
                 ? new Result.Refused<>(namesakes.unknown())
-                : new Result.Ok<>(of(request, all.get(0), doubts));
+                : new Result.Ok<>(of(request, all.get(0), doubts, nowMillis));
     }
 
     /** No node mends a former folder, so its damaged last receipts stop only a restore that needs them. */
@@ -132,7 +134,8 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         return former;
     }
 
-    private static TopicPlan of(TopicRestore.Request request, Namesakes.Found found, List<String> doubts) {
+    private static TopicPlan of(
+            TopicRestore.Request request, Namesakes.Found found, List<String> doubts, long nowMillis) {
         // A loss is accepted only by name, so the plan must then know of all damage.
         Holdings holdings = Holdings.of(
                 found.point().get(), request.acceptsLoss() ? Long.MAX_VALUE : RestoreRequest.Reach.USUAL_READ_BYTES);
@@ -152,6 +155,8 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                     "the metadata after the last receipt cannot be used, and only that has the topic or its last partitions",
                     "choose an earlier time");
         }
+        List<String> doubtsOfTime = point.doubts(request.atMillis() != 0 && !found.isDeleted());
+        requireChoices(request, found, point, doubtsOfTime);
         String when = found.isDeleted() ? "when it was deleted, at " : "at ";
         List<GroupCut> cuts = source.partitions().stream()
                 .map(partition -> holdings.cut(partition.groupId()))
@@ -176,10 +181,16 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                         + cuts.stream().mapToLong(GroupCut::nextOffset).sum() + ", settings: "
                         + (settings.given().isEmpty() ? "the defaults" : settings.given()),
                 "consumer groups have no offsets in the restored topic; quorate group reset sets them"));
-        if (!settings.isRetentionOff() && settings.get(TopicSetting.RETENTION_MS) > 0) {
-            sentences.add("retention deletes at once the records that are older than "
-                    + TimeSpan.format(Duration.ofMillis(settings.get(TopicSetting.RETENTION_MS)))
-                    + "; --retention 0 keeps them");
+        if (cuts.stream().anyMatch(cut -> RestoredTopic.isPastRetention(cut, settings, nowMillis))) {
+            String retention = TimeSpan.format(Duration.ofMillis(settings.get(TopicSetting.RETENTION_MS)));
+            String deletion = "retention deletes at once the records that are older than " + retention;
+            if (!request.settings().values().containsKey(TopicSetting.RETENTION_MS.name())) {
+                throw new RecoveryRefusedException(
+                        deletion + ", and the topic has such",
+                        "name its retention.ms: --retention 0 keeps them, and --retention " + retention
+                                + " deletes them");
+            }
+            sentences.add(deletion);
         }
         if (point.isPastReceipt()) {
             sentences.add("no receipt of the folder " + point.folder().name() + " covers the time after "
@@ -200,7 +211,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 .limit(MAX_LOSSES)
                 .forEach(fault -> sentences.add("other objects have the records of " + fault));
         losses.forEach(loss -> sentences.add(LOST + loss.sentence()));
-        sentences.addAll(point.doubts(request.atMillis() != 0 && !found.isDeleted()));
+        sentences.addAll(doubtsOfTime);
         sentences.addAll(doubts);
         return new TopicPlan(
                 new TopicState(
@@ -211,6 +222,21 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                         source.earlierPartitionCounts()),
                 restore.build(),
                 sentences);
+    }
+
+    /** Refuses a time that may lose records, unless the request has chosen that. */
+    private static void requireChoices(
+            TopicRestore.Request request, Namesakes.Found found, RestorePoint point, List<String> doubts) {
+        if (!doubts.isEmpty() && !request.acceptsLoss()) {
+            throw new RecoveryRefusedException(
+                    String.join("; and ", doubts), "or add --accept-loss to restore this time");
+        }
+        if (request.atMillis() == 0 && !found.isDeleted()) {
+            point.omission().ifPresent(omission -> {
+                throw new RecoveryRefusedException(
+                        omission, "choose one of these times with --at; the later one needs --past-receipt");
+            });
+        }
     }
 
     /** The records of a restored topic are older than the topic itself. */

@@ -274,12 +274,14 @@ public final class TopicRestores {
             Consumer<Result<TopicRestore>> answer) {
         StoredArchive state = registry.archive();
         ArchiveSetup setup = archive.local().setup();
+        long nowMillis = context.time().millis();
         context.registryLoop()
                 .<Result<TopicPlan>>offload(
                         setup.uploads(),
                         () -> Archive.contained(Receipt.shelfOf(setup.bucket(), state.getFolder()), () -> {
                             try {
-                                return TopicPlan.find(setup.bucket(), state, request, flushedMillis, flushed);
+                                return TopicPlan.find(
+                                        setup.bucket(), state, request, flushedMillis, flushed, nowMillis);
                             } catch (RecoveryRefusedException lacking) {
                                 return new Result.Refused<>(Refusal.of(
                                         Reason.CHANGE_REFUSED, lacking.getMessage() + "; " + lacking.cure()));

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.archive;
+
+import static io.quorate.node.virtual.CompactedTopic.DATA;
+import static io.quorate.node.virtual.CompactedTopic.TABLE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.node.api.Freshness;
+import io.quorate.node.api.LatestValue;
+import io.quorate.node.api.ReadConsistency;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.archive.api.TopicRestore;
+import io.quorate.node.archive.api.TopicRestore.Stage;
+import io.quorate.node.archive.restore.ClusterRestore;
+import io.quorate.node.archive.restore.RestorePoint;
+import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.virtual.ArchivedCluster;
+import io.quorate.node.virtual.KeyedTopic;
+import io.quorate.node.virtual.TransactionalWriter;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualCluster.Answer;
+import io.quorate.node.virtual.VirtualNode;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@DisplayName("A restore without any option")
+class WholeRestoreTest {
+    private ArchivedCluster archived = new ArchivedCluster(3);
+    private VirtualCluster cluster = archived.cluster;
+
+    private Answer<TopicRestore> ask(String name, TopicSettings.Change settings) {
+        TopicRestore.Request request = new TopicRestore.Request(TABLE.topic(), name, 0, settings, false);
+        return cluster.askMetadataLeader("a restore", (leader, answer) -> leader.restoreTopic(request, answer));
+    }
+
+    private void restoreTopic(TopicSettings.Change settings) {
+        cluster.poll("the restore", () -> ask(TABLE.topic(), settings).value().stage() == Stage.DONE);
+        cluster.lastingLeader(TABLE);
+    }
+
+    /** Loses all machines, and plans on new ones. */
+    private ClusterRestore planCluster() {
+        cluster.running().forEach(VirtualNode::kill);
+        archived = archived.beside(3, "test");
+        cluster = archived.cluster;
+        return ClusterRestore.plan(
+                cluster.node(1).disk(),
+                DATA,
+                archived.bucket,
+                new RestoreRequest(Optional.empty(), Optional.empty(), List.of(), Optional.empty(), false),
+                RestorePoint.Workers.ONE,
+                cluster.currentTimeMillis());
+    }
+
+    private Optional<Long> offsetOfValue(String key) {
+        Answer<LatestValue> answer = new Answer<>();
+        cluster.leader(TABLE)
+                .api()
+                .getValue(TABLE, key.getBytes(UTF_8), Freshness.of(ReadConsistency.LEADER), answer::take);
+        cluster.await("a look-up", answer::isThere);
+        return answer.value().found().map(record -> record.offset());
+    }
+
+    private List<String> records() {
+        return TransactionalWriter.readCommitted(cluster, cluster.leader(TABLE), TABLE);
+    }
+
+    @Test
+    @DisplayName("goes on compacting a partition that had only aborted records")
+    void onlyAbortedRecords() {
+        KeyedTopic topic = new KeyedTopic(cluster, KeyedTopic.EAGER);
+        TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
+        writer.write(TABLE, "a=1", "b=2");
+        writer.abort();
+        cluster.poll("an archived base without packs", () -> {
+            Manifest base = archived.log(topic.files.groupId).newestManifest().base();
+            return base.floor() == 2 && base.packs().isEmpty();
+        });
+        archived.awaitReceipt();
+
+        planCluster().run(1, cluster.currentTimeMillis(), bytes -> {});
+        archived.start();
+        cluster.lastingLeader(TABLE);
+        for (String record : List.of("tea=3", "tea=5")) {
+            assertNull(cluster.append(TABLE, KeyedTopic.batch(1, 0, 0, record)).refusal);
+        }
+
+        cluster.poll("a sweep", () -> records().equals(List.of("tea=5")));
+    }
+
+    @Test
+    @DisplayName(
+            "answers look-ups in a table that must not be compacted yet, with deletions and without aborted values")
+    void lookUps() {
+        KeyedTopic topic =
+                new KeyedTopic(cluster, KeyedTopic.EAGER.with(TopicSetting.MIN_COMPACTION_LAG_MS, 3_600_000L));
+        topic.write("tea=3", "tea=5", "cake=4", "cake");
+        TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
+        writer.write(TABLE, "tea=7");
+        writer.abort();
+        cluster.delete(TABLE.topic()).value();
+
+        restoreTopic(TopicSettings.Change.NONE);
+
+        assertEquals(Optional.of(1L), offsetOfValue("tea"));
+        assertEquals(Optional.empty(), offsetOfValue("cake"));
+        assertEquals(Optional.empty(), offsetOfValue("milk"));
+        assertEquals(Optional.of(topic.write("tea=9").baseOffset), offsetOfValue("tea"));
+    }
+
+    @Test
+    @DisplayName("stops if retention would delete restored records, until the request names a retention")
+    void pastRetention() {
+        new KeyedTopic(cluster, TopicSettings.DEFAULT.with(TopicSetting.RETENTION_MS, 10_000L)).write("tea=3");
+        cluster.delete(TABLE.topic()).value();
+        cluster.run(15_000);
+
+        String refusal = ask(TABLE.topic(), TopicSettings.Change.NONE).refusal().message();
+
+        assertTrue(refusal.contains("--retention 0 keeps them, and --retention 10s deletes them"), refusal);
+        restoreTopic(TopicSettings.Change.NONE.with(TopicSetting.RETENTION_MS, 0L));
+        assertEquals(List.of("tea=3"), records());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5000, false", "70000, true"})
+    @DisplayName("names the records after the last receipt only if the receipts have stopped for long:")
+    void stalledReceipts(long stallMillis, boolean isNamed) {
+        KeyedTopic topic = new KeyedTopic(cluster, TopicSettings.DEFAULT);
+        topic.write("tea=3");
+        archived.awaitReceipt();
+        archived.awaitReceipt();
+        Map<String, byte[]> receipts = new TreeMap<>(archived.bucket.objects);
+        receipts.keySet().removeIf(key -> !key.contains("/receipts/"));
+        cluster.run(20_000);
+        Map<String, byte[]> before = new TreeMap<>(archived.bucket.objects);
+        cluster.run(stallMillis);
+        topic.write("tea=5");
+        archived.awaitReceipt();
+        cluster.running().forEach(VirtualNode::kill);
+        archived.bucket.objects.putAll(before);
+        archived.bucket.objects.keySet().removeIf(key -> key.contains("/receipts/"));
+        archived.bucket.objects.putAll(receipts);
+
+        Optional<String> omission = planCluster().omission();
+
+        assertEquals(isNamed, omission.isPresent(), omission::toString);
+        omission.ifPresent(sentence -> assertTrue(sentence.startsWith("the receipts have stopped, so 1 of"), sentence));
+    }
+
+    @Test
+    @DisplayName("names the records that are stamped after the last receipt, because the clocks were set back")
+    void clocksSetBack() {
+        KeyedTopic topic = new KeyedTopic(cluster, TopicSettings.DEFAULT);
+        archived.awaitReceipt();
+        topic.write("tea=3");
+        long untilMillis = archived.state().getUntilMs();
+        cluster.all().forEach(node -> node.setClockAhead(-6_000));
+        cluster.poll("a receipt", () -> archived.state().getUntilMs() != untilMillis);
+
+        String omission = planCluster().omission().orElseThrow();
+
+        assertTrue(omission.startsWith("the clocks were set back, so 1 of"), omission);
+    }
+}
