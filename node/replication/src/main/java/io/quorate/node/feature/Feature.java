@@ -222,6 +222,9 @@ public enum Feature {
     /** A queue may have the settings that let it lose records: {@code queue.hold.records} and {@code queue.dead.records}. */
     QUEUE_OPT_OUTS(5),
 
+    /** The restore of a topic under its own name has its queues, and names the archived logs with the offsets of its groups. */
+    RESTORED_READERS(5),
+
     /** The registry remembers when users were deleted, so that their earlier certificates stay invalid. */
     DELETED_USERS(5);
 

@@ -2,6 +2,7 @@
 package io.quorate.node.archive.restore;
 
 import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.cluster.metadata.Change;
@@ -36,9 +37,10 @@ public final class Deletions {
      * @param origin present if the topic had come from the archive
      * @param folder the one that the cluster wrote then
      * @param ends of the partitions that were archived there for the deletion
+     * @param queues those that read it
      */
     public record Deleted(
-            TopicState topic, long millis, Optional<StoredRestore> origin, long folder, List<ArchivedEnd> ends) {}
+            TopicState topic, long millis, Optional<StoredRestore> origin, long folder, List<ArchivedEnd> ends, List<QueueDefinition> queues) {}
 
     /** A loss in the folder that may hide a topic of the name. */
     public record Gap(long fromMillis, long untilMillis, String sentence) {}
@@ -154,19 +156,20 @@ public final class Deletions {
 
     private boolean apply(LogEntry entry) {
         List<StoredRestore> restores = registry.restores().all();
+        List<QueueDefinition> queues = registry.queues().on(name);
         outcomes.clear();
         registry.apply(entry);
         index = entry.index();
         stampMillis = entry.timestampMillis() > 0 ? entry.timestampMillis() : stampMillis;
         for (Outcome outcome : outcomes) {
             if (outcome instanceof Outcome.TopicDeleted gone) {
-                note(gone.topic(), entry, restores);
+                note(gone.topic(), entry, restores, gone.topic().name().equals(name) ? queues : List.of());
             }
         }
         return true;
     }
 
-    private void note(TopicState topic, LogEntry entry, List<StoredRestore> restoresBefore) {
+    private void note(TopicState topic, LogEntry entry, List<StoredRestore> restoresBefore, List<QueueDefinition> queues) {
         Optional<StoredRestore> origin = restoresBefore.stream()
                 .filter(restore -> restore.getTopic().equals(topic.name()))
                 .findFirst();
@@ -177,7 +180,7 @@ public final class Deletions {
         List<ArchivedEnd> ends = MetadataCodec.decode(entry.payload()).change() instanceof Change.DeleteTopic delete
                 ? MetadataCodec.archivedEndsOf(delete)
                 : List.of();
-        keep(new Deleted(topic, stampMillis, origin, registry.archive().getFolder(), ends));
+        keep(new Deleted(topic, stampMillis, origin, registry.archive().getFolder(), ends, queues.stream().map(queue -> queue.keeping(name::equals)).toList()));
         boolean hadReceipt = registry.archive().getFolder() == folder.id()
                 && registry.archive().getUntilMs() > 0;
         if (topic.name().equals(name) && hadReceipt && stampMillis < folder.fromMillis()) {
@@ -190,7 +193,7 @@ public final class Deletions {
 
     private void keep(Deleted gone) {
         if (gone.topic().name().equals(name)) {
-            long rows = 1L + gone.topic().partitions().size() + gone.ends().size();
+            long rows = 1L + gone.topic().partitions().size() * (1L + gone.queues().size()) + gone.ends().size();
             memory.take(GroupName.METADATA, PlanMemory.ROW_BYTES * rows);
             deleted.add(gone);
             return;

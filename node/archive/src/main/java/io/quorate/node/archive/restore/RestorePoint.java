@@ -128,6 +128,7 @@ public final class RestorePoint {
     final PlanMemory memory;
 
     private final Predicate<GroupName> isWanted;
+    private final List<GroupName> ending;
     private final Folder folder;
     private final long millis;
     private final Terms terms;
@@ -170,6 +171,7 @@ public final class RestorePoint {
         this.workers = workers;
         this.memory = memory;
         this.isWanted = isWanted;
+        this.ending = ending;
         this.folder = folder;
         this.millis = millis;
         this.terms = terms;
@@ -448,6 +450,24 @@ public final class RestorePoint {
                                 new GroupName(topic.partitions().get(number).groupId(), topic.name(), number))
                         .toList(),
                 deleted.ends());
+    }
+
+    /** The same topic with the coordinators of consumer groups. It reads the logs again, because their cuts depend on each other. */
+    public RestorePoint withOffsets() {
+        return registry.topic(InternalTopic.GROUPS.topic()).isEmpty()
+                ? this
+                : ofGroups(
+                        folder,
+                        millis,
+                        terms,
+                        isWanted.or(RestorePoint::hasOffsets),
+                        ending,
+                        List.copyOf(flushedEnds.values()));
+    }
+
+    /** Whether this is a coordinator of consumer groups. */
+    public static boolean hasOffsets(GroupName name) {
+        return name.topic().equals(InternalTopic.GROUPS.topic());
     }
 
     private static RestorePoint ofGroups(

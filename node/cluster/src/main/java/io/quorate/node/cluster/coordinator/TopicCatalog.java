@@ -2,6 +2,9 @@
 package io.quorate.node.cluster.coordinator;
 
 import io.quorate.node.api.Result;
+import java.util.Collection;
+import io.quorate.node.api.Refusal;
+import io.quorate.node.cluster.metadata.Restores;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.TopicState;
@@ -15,6 +18,9 @@ import java.util.function.Supplier;
 
 /** Translates between the names of partitions and their group ids, by this node's registry. Event loop only. */
 public final class TopicCatalog {
+    /** A cluster has fewer topics than fit into this many bits. */
+    private static final int RESTORE_BITS = 20;
+
     private final Supplier<MetadataStateMachine> registry;
     private final Map<Long, TopicPartition> byId = new LinkedHashMap<>();
     private final Map<String, List<TopicPartition>> byTopic = new LinkedHashMap<>();
@@ -24,9 +30,16 @@ public final class TopicCatalog {
         this.registry = registry;
     }
 
-    /** Rises whenever a partition is created or deleted. */
+    /** Rises whenever a partition is created or deleted, or a restored topic has got its offsets. */
     public long version() {
-        return registry.get().partitionChanges();
+        MetadataStateMachine present = registry.get();
+        return (present.partitionChanges() << RESTORE_BITS) - present.restores().awaitingOffsets();
+    }
+
+    /** Refuses while a restore still brings the offsets of one of these topics. A consumer would start at the wrong place. */
+    public Optional<Refusal> whyNoOffsetsYet(Collection<String> topics) {
+        Restores restores = registry.get().restores();
+        return topics.stream().filter(restores::awaitsOffsets).findFirst().flatMap(restores::whyNotServed);
     }
 
     /** Whether the registry here has reached the creation of this partition. It may have been deleted since. */
@@ -43,7 +56,7 @@ public final class TopicCatalog {
         return Optional.ofNullable(byId.get(partition));
     }
 
-    /** Returns the partitions with their group ids; none if the topic is unknown. */
+    /** Returns the partitions with their group ids; none if the topic is unknown, or {@linkplain #whyNoOffsetsYet awaits its offsets}. */
     public List<TopicPartition> partitionsOf(String topic) {
         index();
         return byTopic.getOrDefault(topic, List.of());
@@ -74,7 +87,9 @@ public final class TopicCatalog {
                     .forEach(state ->
                             partitions.add(new TopicPartition(topic.name(), partitions.size(), state.groupId())));
             partitions.forEach(partition -> byId.put(partition.groupId(), partition));
-            byTopic.put(topic.name(), List.copyOf(partitions));
+            if (!registry.get().restores().awaitsOffsets(topic.name())) {
+                byTopic.put(topic.name(), List.copyOf(partitions));
+            }
         }
     }
 }

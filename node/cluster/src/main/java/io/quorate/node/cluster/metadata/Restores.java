@@ -46,6 +46,20 @@ public final class Restores {
         return restore.getStage() == Stage.STAGE_COPYING || restore.getStage() == Stage.STAGE_STARTING;
     }
 
+    /** Whether the topic's groups are still to get their archived offsets. */
+    public boolean awaitsOffsets(String topic) {
+        return of(topic).filter(restore -> restore.getCoordinatorsCount() > 0).isPresent();
+    }
+
+    /** Counts the topics for which {@link #awaitsOffsets} holds. */
+    public int awaitingOffsets() {
+        int count = 0;
+        for (StoredRestore restore : restores.values()) {
+            count += restore.getCoordinatorsCount() > 0 ? 1 : 0;
+        }
+        return count;
+    }
+
     /** Every request for a partition asks. */
     public Optional<Refusal> whyNotServed(String topic) {
         return restores.isEmpty() ? Optional.empty() : unfinished(topic).map(Restores::refusalOf);
@@ -68,6 +82,8 @@ public final class Restores {
                 .setStage(Stage.STAGE_FAILED)
                 .setFailure(why)
                 .clearCuts()
+                .clearCoordinators()
+                .clearQueues()
                 .build();
     }
 

@@ -71,10 +71,13 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                         .orElseGet(() -> new Outcome.Refused(
                                 Refusal.of(Reason.CHANGE_REFUSED, "the restore has ended meanwhile"))));
         if (outcome instanceof Outcome.TopicChanged changed) {
+            StoredRestore placed =
+                    restore.toBuilder().setGroupId(changed.topic().firstGroupId()).build();
             registry.restores()
-                    .put(restore.toBuilder()
-                            .setGroupId(changed.topic().firstGroupId())
-                            .build());
+                    .put(change.creation()
+                            .flatMap(creation -> registry.queues().restore(creation.topic(), restore.getQueuesList()))
+                            .map(refusal -> Restores.failed(placed, refusal.message()))
+                            .orElse(placed));
             registry.restores()
                     .replaceAll(registry.restores().allIn(registry.archive().getFolder()));
         }

@@ -2,6 +2,7 @@
 package io.quorate.node.cluster.queue;
 
 import io.quorate.internal.v1.WaitingQueue;
+import io.quorate.internal.v1.StoredQueue;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -275,6 +276,30 @@ public final class QueueCatalog {
         return named(waiting.getQueue())
                 .filter(queue ->
                         queue.id() == waiting.getQueueId() && !queue.topics().containsKey(waiting.getTopic()));
+    }
+
+    /**
+     * Gives a restored topic its queues, and creates those that were deleted. The pairs keep their epochs, so the partitions go on
+     * with their archived progress.
+     *
+     * @param archived each has only this topic
+     * @return the limit that a queue has met; the later ones are then left out too
+     */
+    public Optional<Refusal> restore(String topic, List<StoredQueue> archived) {
+        List<Long> ids = groupIds.apply(topic);
+        for (StoredQueue stored : archived) {
+            QueueDefinition former = DefinitionCodec.decode(stored);
+            List<Pair> moved = new ArrayList<>();
+            former.pairsOf(topic).forEach(pair -> moved.add(pair.in(ids.get(moved.size()))));
+            QueueDefinition queue = named(former.name()).orElse(former).with(topic, moved);
+            Optional<Refusal> refusal =
+                    whyNoPlace(queue.name(), queue.topics().keySet()).or(() -> whyTooLong(queue));
+            if (refusal.isPresent()) {
+                return refusal;
+            }
+            put(queue);
+        }
+        return Optional.empty();
     }
 
     /** For a snapshot. */

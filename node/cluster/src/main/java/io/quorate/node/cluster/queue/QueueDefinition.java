@@ -29,6 +29,10 @@ public record QueueDefinition(
      * @param grant counts the wishes for room that were applied, so that a late one takes no room that is in use again
      */
     public record Pair(long groupId, long epoch, long startOffset, long startGeneration, int extraRows, long grant) {
+        Pair in(long otherGroupId) {
+            return new Pair(otherGroupId, epoch, startOffset, startGeneration, extraRows, grant);
+        }
+
         Pair withExtraRows(int rows) {
             return new Pair(groupId, epoch, startOffset, startGeneration, rows, grant + 1);
         }

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Stores the offsets that a link copies from its source. Other services of the node get it from {@code
+ * Stores the offsets that a link copies from its source, or a restore from the archive. Other services of the node get it from {@code
  * ConsumerGroups.copiedOffsets()}; clients cannot reach it. Event loop only.
  *
  * <p>A group is <i>purely a copy</i> until a client joins it or changes its offsets. Such a group is <i>held</i> while it
@@ -22,6 +22,12 @@ public interface CopiedOffsets {
      * @param round rises within a term
      */
     record Stamp(long term, long round) {
+        /**
+         * Marks the archived offsets of a topic that is being restored. Any group takes them, also one with members, and is not held.
+         * They replace no offset. No leader has the term 0.
+         */
+        public static final Stamp OF_RESTORE = new Stamp(0, 0);
+
         public boolean isBefore(Stamp other) {
             return term != other.term ? term < other.term : round < other.round;
         }

@@ -125,8 +125,10 @@ final class AssignmentPlan {
         Optional<String> missing = topics.stream()
                 .filter(topic -> catalog.partitionsOf(topic).isEmpty())
                 .findFirst();
-        return missing.map(topic -> "members read topic \"" + topic
-                        + "\", which was deleted or never created; create it, or stop them")
+        return catalog.whyNoOffsetsYet(topics)
+                .map(Refusal::message)
+                .or(() -> missing.map(topic -> "members read topic \"" + topic
+                        + "\", which was deleted or never created; create it, or stop them"))
                 .or(() -> leftOut == 0
                         ? Optional.empty()
                         : room.whyNot(group, leftOut).map(Refusal::message))

@@ -2,6 +2,7 @@
 package io.quorate.node.groups.coordinator;
 
 import io.quorate.node.api.OpenTransaction;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.coordinator.TopicCatalog;
@@ -81,6 +82,10 @@ public final class GroupReports {
     public Result<GroupOffsets> offsets(String name, List<String> topics) {
         if (topics.isEmpty()) {
             return find(name).map(group -> new GroupOffsets(group.generation(), positions(group, topicsOf(group))));
+        }
+        Optional<Refusal> restoring = catalog.whyNoOffsetsYet(topics);
+        if (restoring.isPresent()) {
+            return new Result.Refused<>(restoring.get());
         }
         SortedSet<String> sorted = new TreeSet<>(topics);
         Optional<Group> unstable = machine.group(name).filter(group -> isUnstable(group, sorted));

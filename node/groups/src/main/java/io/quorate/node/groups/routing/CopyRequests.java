@@ -260,6 +260,16 @@ record CopyRequests(
                 : Attempts.later("the coordinator has not heard of a copied topic, or of " + GroupApi.TOPIC + ", yet");
     }
 
+    /** A deposed leader of the registry may repeat its request after the group has gone on. */
+    private static Command restoring(Coordinator coordinator, String name, List<NewOffset> offsets) {
+        Optional<Group> group = coordinator.group(name);
+        return Command.Reset.atBreak(
+                name,
+                offsets.stream()
+                        .filter(offset -> group.stream().noneMatch(found -> found.offsets().containsKey(offset.partition())))
+                        .toList());
+    }
+
     private void store(Coordinator coordinator, Command.Copy command, Consumer<Result<Boolean>> answer) {
         String group = command.group();
         // The coordinator may have dropped the offsets of a deleted topic already, and would not look again.
@@ -280,7 +290,9 @@ record CopyRequests(
                                 group,
                                 answer,
                                 () -> coordinator.submit(
-                                        new Command.Copy(group, command.stamp(), offsets, command.dropped()),
+                                        command.stamp().equals(Stamp.OF_RESTORE)
+                                                ? restoring(coordinator, group, offsets)
+                                                : new Command.Copy(group, command.stamp(), offsets, command.dropped()),
                                         result -> answer.accept(result.map(stored -> true)))));
     }
 }

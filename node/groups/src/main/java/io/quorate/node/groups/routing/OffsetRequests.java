@@ -135,8 +135,11 @@ record OffsetRequests(GroupRequests requests, Coordinators coordinators, TopicCa
         Attempts.Step<Stable> step = requests.withCurrentTopics(
                 group,
                 false,
-                (coordinator, done) -> rewind.beforeRead(
-                        coordinator, group, done, () -> coordinator.fetch(group, sender, topics, done)));
+                (coordinator, done) -> topics.flatMap(catalog::whyNoOffsetsYet)
+                        .ifPresentOrElse(
+                                restoring -> done.accept(new Result.Refused<>(restoring)),
+                                () -> rewind.beforeRead(
+                                        coordinator, group, done, () -> coordinator.fetch(group, sender, topics, done))));
         return done -> step.run(result -> done.accept(
                 result.isRefusedAs(Reason.UNKNOWN_GROUP) ? new Result.Ok<>(new Stable(List.of(), List.of())) : result));
     }

@@ -9,6 +9,16 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.Freshness;
+import io.quorate.node.virtual.VirtualRecovery;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.WorkedQueue;
+import io.quorate.node.groups.api.OffsetApi;
+import java.util.Set;
+import java.util.HexFormat;
+import io.quorate.node.replication.queue.Settlement;
+import io.quorate.internal.v1.StoredRestore;
+import io.quorate.internal.v1.StoredQueue;
+import org.junit.jupiter.params.provider.ValueSource;
 import io.quorate.node.api.LatestValue;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicSetting;
@@ -74,6 +84,110 @@ class WholeRestoreTest {
 
     private List<String> records() {
         return TransactionalWriter.readCommitted(cluster, cluster.leader(TABLE), TABLE);
+    }
+
+    private VirtualGroup groupAt(String name, long offset) {
+        VirtualGroup group = new VirtualGroup(cluster, name);
+        group.commit(TABLE, offset).value();
+        return group;
+    }
+
+    private void write(int records) {
+        KeyedTopic topic = new KeyedTopic(cluster, TopicSettings.DEFAULT);
+        for (int i = 0; i < records; i++) {
+            topic.write("job=" + i);
+        }
+    }
+
+    @Test
+    @DisplayName("gives a deleted topic the offsets of its groups, without those of an open transaction")
+    void offsets() {
+        write(8);
+        VirtualGroup billing = groupAt("billing", 5);
+        VirtualGroup shipping = groupAt("shipping", 2);
+        TransactionalWriter writer = new TransactionalWriter(cluster, "teller");
+        shipping.stage(writer, TABLE, 3).value();
+        writer.commit();
+        shipping.stage(writer, TABLE, 7).value();
+        cluster.delete(TABLE.topic()).value();
+        cluster.run(5_000);
+        billing.delete().value();
+
+        restoreTopic(TopicSettings.Change.NONE);
+
+        assertEquals(5, billing.committed(TABLE));
+        assertEquals(3, shipping.committed(TABLE));
+        billing.commit(TABLE, 8).value();
+    }
+
+    @Test
+    @DisplayName("lets no consumer start in the topic before its group has the offsets")
+    void runningConsumers() {
+        write(8);
+        VirtualGroup billing = groupAt("billing", 5);
+        VirtualGroup shipping = groupAt("shipping", 2);
+        billing.awaitPreferredCoordinator();
+        VirtualGroup.Worker worker = billing.join("member", "", TABLE.topic());
+        cluster.delete(TABLE.topic()).value();
+        billing.work(500, worker);
+        int seen = worker.assignments.size();
+
+        assertEquals(Stage.COPYING, ask(TABLE.topic(), TopicSettings.Change.NONE).value().stage());
+        Answer<OffsetApi.Stable> early = shipping.askAt(shipping.coordinator(), (api, answer) -> api.kafkaOffsets()
+                .fetch("shipping", OffsetApi.Sender.NO_MEMBER, Optional.of(Set.of(TABLE.topic())), answer));
+        billing.work(3_000, worker);
+
+        assertEquals(List.of(2L), early.value().offsets().stream().map(OffsetApi.Offset::offset).toList());
+        List<Long> starts = worker.assignments.stream()
+                .skip(seen)
+                .flatMap(assignment -> assignment.partitions().stream()).map(assigned -> assigned.committed().orElse(-1))
+                .distinct()
+                .toList();
+        assertEquals(List.of(5L), starts);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisplayName("gives a deleted topic its queue with only the unfinished jobs; the queue was deleted too:")
+    void unfinishedJobs(boolean isQueueDeleted) {
+        write(6);
+        WorkedQueue queue = new WorkedQueue(cluster, "mailer", TABLE).created();
+        assertEquals(List.of(0L), WorkedQueue.offsetsOf(queue.lock(1)));
+        assertTrue(queue.settle(queue.lock(3), Settlement.Action.ACCEPT));
+        cluster.delete(TABLE.topic()).value();
+        if (isQueueDeleted) {
+            queue.<Boolean>administer((admin, answer) -> admin.delete("mailer", answer)).value();
+        }
+
+        restoreTopic(TopicSettings.Change.NONE);
+
+        assertEquals(List.of(0L, 4L, 5L), queue.drain());
+    }
+
+    @Test
+    @DisplayName("stops if a group has taken the name of the topic's deleted queue")
+    void nameOfQueueTaken() {
+        write(1);
+        WorkedQueue queue = new WorkedQueue(cluster, "mailer", TABLE).created();
+        cluster.delete(TABLE.topic()).value();
+        queue.<Boolean>administer((admin, answer) -> admin.delete("mailer", answer)).value();
+        new VirtualGroup(cluster, "mailer").commit(cluster.topic("other"), 0).value();
+
+        String refusal = ask(TABLE.topic(), TopicSettings.Change.NONE).refusal().message();
+
+        assertTrue(refusal.contains("a consumer group has that name now"), refusal);
+    }
+
+    @Test
+    @DisplayName("stores its queues and coordinators in these bytes")
+    void storedBytes() {
+        StoredRestore restore = StoredRestore.newBuilder()
+                .addCuts(StoredRestore.Cut.newBuilder().setNextOffset(8))
+                .addCoordinators(StoredRestore.Cut.newBuilder().setManifest("m"))
+                .addQueues(StoredQueue.newBuilder().setQueue("q"))
+                .build();
+
+        assertEquals("6a025808" + "720312016d" + "7a030a0171", HexFormat.of().formatHex(restore.toByteArray()));
     }
 
     @Test
@@ -163,10 +277,14 @@ class WholeRestoreTest {
     @DisplayName("names the records that are stamped after the last receipt, because the clocks were set back")
     void clocksSetBack() {
         KeyedTopic topic = new KeyedTopic(cluster, TopicSettings.DEFAULT);
+        cluster.run(30_000);
         archived.awaitReceipt();
         topic.write("tea=3");
         long untilMillis = archived.state().getUntilMs();
-        cluster.all().forEach(node -> node.setClockAhead(-6_000));
+        new VirtualRecovery(cluster).stopAll();
+        cluster.all().forEach(node -> node.setClockAhead(-8_000));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.awaitReady();
         cluster.poll("a receipt", () -> archived.state().getUntilMs() != untilMillis);
 
         String omission = planCluster().omission().orElseThrow();

@@ -2,6 +2,9 @@
 package io.quorate.node.archive.restore.topic;
 
 import io.quorate.internal.v1.StoredRestore;
+import io.quorate.node.groups.routing.ConsumerGroups;
+import io.quorate.node.groups.api.CopiedOffsets;
+import io.quorate.node.api.Refusal;
 import io.quorate.internal.v1.StoredRestore.Stage;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
@@ -53,6 +56,12 @@ final class Copier {
         int partition;
 
         long copiedBytes;
+
+        /** The offsets of the archived coordinators before this one are stored. */
+        int coordinator;
+
+        /** Why the present coordinators have not taken the last offsets; empty if they have. */
+        Optional<Refusal> refusal = Optional.empty();
 
         /** How long the present partition has been without a leader. */
         long waitedMillis;
@@ -112,6 +121,9 @@ final class Copier {
 
     /** Only the founders of a partition know why it does not start, and this node need not be one. */
     private static List<String> obstaclesOf(Progress progress, Optional<ArchiveTrouble> ofOrigins) {
+        if (progress.refusal.isPresent()) {
+            return List.of("the groups have not got their offsets yet: " + progress.refusal.get().message());
+        }
         boolean starts = progress.restore.getStage() == Stage.STAGE_STARTING;
         return (starts ? ofOrigins : progress.trouble)
                 .map(trouble -> List.of(trouble.message() + "; the cluster tries again until the bucket works"))
@@ -164,11 +176,14 @@ final class Copier {
             return;
         }
         progress.isBusy = true;
-        if (progress.partition == partitions.size()) {
+        if (restore.getCoordinatorsCount() > 0) {
+            storeOffsets(progress);
+        } else if (progress.partition == partitions.size()) {
             commit(
                     progress,
                     restore.toBuilder()
                             .clearCuts()
+                            .clearQueues()
                             .setStage(copies ? Stage.STAGE_STARTING : Stage.STAGE_DONE)
                             .build());
         } else if (copies) {
@@ -264,21 +279,56 @@ final class Copier {
                             progress.copiedBytes += step.bytes();
                             resume(progress, 0);
                         },
-                        fault -> {
+                        fault -> onFault(progress, fault));
+    }
+
+    private void onFault(Progress progress, StorageException fault) {
+        isCopying = false;
+        ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
+        if ((kind == ArchiveTrouble.Kind.MISSING && hasBucketOfCluster())
+                || (kind == ArchiveTrouble.Kind.DAMAGED && ++progress.damagedAttempts >= ATTEMPTS)) {
+            commit(progress, Restores.failed(progress.restore, describe(fault)));
+        } else {
+            progress.trouble = Optional.of(
+                    archive.note("the restore of topic " + progress.restore.getTopic(), fault, progress.trouble));
+            resume(progress, RETRY_MILLIS);
+        }
+    }
+
+    /** The offsets come before the records, because the groups that read the topic wait for them. */
+    private void storeOffsets(Progress progress) {
+        StoredRestore restore = progress.restore;
+        int number = progress.coordinator;
+        if (number == restore.getCoordinatorsCount()) {
+            commit(progress, restore.toBuilder().clearCoordinators().build());
+            return;
+        }
+        Bucket bucket = archive.setup().bucket();
+        TopicState topic = context.registry().topic(restore.getTopic()).orElseThrow();
+        isCopying = true;
+        context.registryLoop()
+                .offload(
+                        archive.setup().uploads(),
+                        () -> Archive.contained(
+                                new BucketShelf(bucket, restore.getSourceFolder(), restore.getCoordinators(number).getEnd().getGroupId()),
+                                () -> ArchivedOffsets.copiesOf(bucket, restore, number, topic)),
+                        copies -> {
                             isCopying = false;
-                            ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
-                            if ((kind == ArchiveTrouble.Kind.MISSING && hasBucketOfCluster())
-                                    || (kind == ArchiveTrouble.Kind.DAMAGED
-                                            && ++progress.damagedAttempts >= ATTEMPTS)) {
-                                commit(progress, Restores.failed(progress.restore, describe(fault)));
-                            } else {
-                                progress.trouble = Optional.of(archive.note(
-                                        "the restore of topic " + progress.restore.getTopic(),
-                                        fault,
-                                        progress.trouble));
-                                resume(progress, RETRY_MILLIS);
-                            }
-                        });
+                            progress.trouble = Optional.empty();
+                            context.services()
+                                    .find(ConsumerGroups.class)
+                                    .orElseThrow()
+                                    .copiedOffsets()
+                                    .copy(CopiedOffsets.Stamp.OF_RESTORE, copies, results -> onStored(progress, results));
+                        },
+                        fault -> onFault(progress, fault));
+    }
+
+    private void onStored(Progress progress, Map<String, Result<Boolean>> results) {
+        progress.refusal = Optional.empty();
+        Result.all(List.copyOf(results.values()))
+                .ifOkOrElse(stored -> progress.coordinator++, refusal -> progress.refusal = Optional.of(refusal));
+        resume(progress, progress.refusal.isPresent() ? RETRY_MILLIS : 0);
     }
 
     private void commit(Progress progress, StoredRestore next) {

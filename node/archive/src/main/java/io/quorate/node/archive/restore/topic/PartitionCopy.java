@@ -82,6 +82,7 @@ final class PartitionCopy {
     private long term;
     private boolean hasAborted;
     private @Nullable PackWriter tail;
+    private ArchivedQueues queues = ArchivedQueues.NONE;
 
     /** Reads the tail once, to learn its outcomes, its breaks and its trims. */
     PartitionCopy(Bucket bucket, StoredRestore restore, int number, TopicState.PartitionState partition) {
@@ -134,6 +135,9 @@ final class PartitionCopy {
             enterTerm(entry.term(), entry.timestampMillis());
             nextOffset = entry.nextOffset();
         });
+        if (restore.getQueuesCount() > 0) {
+            queues = ArchivedQueues.of(replay.queues(), restore.getBeganMs());
+        }
         enterTerm(first.term(), restore.getBeganMs());
         lowWatermark = replay.lowWatermark();
         holesEnd = replay.holesEnd();
@@ -343,11 +347,14 @@ final class PartitionCopy {
         }
     }
 
+    private void putSnapshot(Location at, Snapshot snapshot) {
+        ArchiveManifest.putSnapshot(shelf, at, queues.addTo(snapshot, source.name()));
+    }
+
     private void finish() {
         StepName step = new StepName(first.term(), ArchiveManifest.RESTORING_STEP, groupId);
         Location at = new Location(shelf.folder(), step, 0, first.index());
-        ArchiveManifest.putSnapshot(
-                shelf,
+        putSnapshot(
                 at,
                 new Snapshot(
                         first,

@@ -2,6 +2,9 @@
 package io.quorate.node.archive.restore.topic;
 
 import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.cluster.queue.QueueDefinition;
+import io.quorate.node.cluster.queue.DefinitionCodec;
+import java.util.stream.Collectors;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.logstore.StorageException;
@@ -59,6 +62,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
      *
      * @param flushedMillis the present folder has all that was acknowledged before this time; 0 if only its receipts tell
      * @param flushed the ends that were archived for this request
+     * @param bringsReaders whether the topic gets its queues and the offsets of its groups
      * @throws RecoveryRefusedException if the archive lacks the time
      */
     static Result<TopicPlan> find(
@@ -67,7 +71,8 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
             TopicRestore.Request request,
             long flushedMillis,
             List<ArchivedEnd> flushed,
-            long nowMillis) {
+            long nowMillis,
+            boolean bringsReaders) {
         List<Long> formers = new ArrayList<>();
         archive.getFormersList().stream()
                 .filter(former -> former.getClusterId().equals(archive.getClusterId()))
@@ -118,7 +123,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         }
         return all.isEmpty()
                 ? new Result.Refused<>(namesakes.unknown())
-                : new Result.Ok<>(of(request, all.get(0), doubts, nowMillis));
+                : new Result.Ok<>(of(request, all.get(0), doubts, nowMillis, bringsReaders));
     }
 
     /** No node mends a former folder, so its damaged last receipts stop only a restore that needs them. */
@@ -135,10 +140,10 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
     }
 
     private static TopicPlan of(
-            TopicRestore.Request request, Namesakes.Found found, List<String> doubts, long nowMillis) {
+            TopicRestore.Request request, Namesakes.Found found, List<String> doubts, long nowMillis, boolean bringsReaders) {
         // A loss is accepted only by name, so the plan must then know of all damage.
         Holdings holdings = Holdings.of(
-                found.point().get(), request.acceptsLoss() ? Long.MAX_VALUE : RestoreRequest.Reach.USUAL_READ_BYTES);
+                bringsReaders ? found.point().get().withOffsets() : found.point().get(), request.acceptsLoss() ? Long.MAX_VALUE : RestoreRequest.Reach.USUAL_READ_BYTES);
         RestorePoint point = holdings.point();
         List<Loss> losses = holdings.losses();
         if (!losses.isEmpty() && !request.acceptsLoss()) {
@@ -180,17 +185,19 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 "partitions: " + cuts.size() + ", offsets: "
                         + cuts.stream().mapToLong(GroupCut::nextOffset).sum() + ", settings: "
                         + (settings.given().isEmpty() ? "the defaults" : settings.given()),
-                "consumer groups have no offsets in the restored topic; quorate group reset sets them"));
-        if (cuts.stream().anyMatch(cut -> RestoredTopic.isPastRetention(cut, settings, nowMillis))) {
+                bringsReaders
+                        ? addReaders(restore, found, cuts, holdings)
+                        : "the restored topic has no queues, and consumer groups have no offsets in it; quorate group reset sets them"));
+        if (!settings.isRetentionOff() && settings.get(TopicSetting.RETENTION_MS) > 0) {
             String retention = TimeSpan.format(Duration.ofMillis(settings.get(TopicSetting.RETENTION_MS)));
             String deletion = "retention deletes at once the records that are older than " + retention;
-            if (!request.settings().values().containsKey(TopicSetting.RETENTION_MS.name())) {
+            if (!request.settings().values().containsKey(TopicSetting.RETENTION_MS.name())
+                    && cuts.stream().anyMatch(cut -> RestoredTopic.isPastRetention(cut, settings, nowMillis))) {
                 throw new RecoveryRefusedException(
                         deletion + ", and the topic has such",
-                        "name its retention.ms: --retention 0 keeps them, and --retention " + retention
-                                + " deletes them");
+                        "name its retention.ms: --retention 0 keeps them, and --retention " + retention + " deletes them");
             }
-            sentences.add(deletion);
+            sentences.add(deletion + "; --retention 0 keeps them");
         }
         if (point.isPastReceipt()) {
             sentences.add("no receipt of the folder " + point.folder().name() + " covers the time after "
@@ -259,27 +266,63 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                                 + cut.name().label() + " may lack records from offset " + cut.nextOffset() + " on");
     }
 
-    private static void add(StoredRestore.Builder restore, GroupCut cut, Holdings holdings, List<Loss> losses) {
-        ArchiveManifest manifest = cut.manifest();
+    /** Adds the queues of the source, and the coordinators that have offsets in it. Returns the plan's sentence on them. */
+    private static String addReaders(
+            StoredRestore.Builder restore, Namesakes.Found found, List<GroupCut> cuts, Holdings holdings) {
+        String topic = found.topic().name();
+        List<QueueDefinition> queues = found.deletion()
+                .map(Deletions.Deleted::queues)
+                .orElseGet(() -> holdings.point().registry().queues().on(topic));
+        queues.forEach(queue -> restore.addQueues(DefinitionCodec.encode(queue.keeping(topic::equals))));
+        for (int number = 0; number < cuts.size(); number++) {
+            restore.getCutsBuilder(number).setNextOffset(cuts.get(number).nextOffset());
+        }
+        int groups = 0;
+        for (GroupCut planned : holdings.point().cuts()) {
+            if (RestorePoint.hasOffsets(planned.name())) {
+                GroupCut cut = holdings.cut(planned.name().groupId());
+                Set<Long> committed = new TreeSet<>();
+                int more = new ArchivedOffsets(cut, restore.getCutsList(), open -> {
+                            if (holdings.commits(open)) {
+                                committed.add(open.producer().id());
+                            }
+                            return holdings.commits(open);
+                        })
+                        .groups();
+                if (more > 0) {
+                    restore.addCoordinators(storedOf(cut).addAllCommitted(committed));
+                }
+                groups += more;
+            }
+        }
+        return "consumer groups that get their offsets back: " + groups + "; queues that get their unfinished records back: "
+                + (queues.isEmpty() ? "none" : queues.stream().map(QueueDefinition::name).collect(Collectors.joining(", ")));
+    }
+
+    private static StoredRestore.Cut.Builder storedOf(GroupCut cut) {
         // No entry has a higher term than the leader that has archived it.
         long term = cut.log().items().stream()
                 .mapToLong(item -> item.at().step().generation())
                 .max()
                 .orElse(0);
-        StoredRestore.Cut.Builder stored = restore.addCutsBuilder()
+        return StoredRestore.Cut.newBuilder()
                 .setEnd(ArchivedEnd.newBuilder()
                         .setGroupId(cut.name().groupId())
                         .setTerm(term)
                         .setIndex(cut.lastIndex()))
                 .setManifest(objectOf(cut));
+    }
+
+    private static void add(StoredRestore.Builder restore, GroupCut cut, Holdings holdings, List<Loss> losses) {
+        StoredRestore.Cut.Builder stored = storedOf(cut);
         losses.stream()
                 .filter(loss -> loss.group().equals(cut.name()) && loss.toOffset() != Loss.END)
                 .forEach(loss ->
                         stored.addLostBuilder().setFromOffset(loss.fromOffset()).setToOffset(loss.toOffset()));
         PartitionReplay replay = new PartitionReplay(cut.name());
         cut.snapshot().map(GroupLog::toGroup).ifPresent(replay::restore);
-        restore.setTerm(Math.max(term, restore.getTerm()))
-                .setBytes(restore.getBytes() + manifest.base().bytes());
+        restore.setTerm(Math.max(stored.getEnd().getTerm(), restore.getTerm()))
+                .setBytes(restore.getBytes() + cut.manifest().base().bytes());
         cut.forEachEntry(entry -> {
             replay.apply(entry);
             restore.setBytes(restore.getBytes() + entry.payload().size());
@@ -287,6 +330,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         replay.transactions().open().stream()
                 .filter(holdings::commits)
                 .forEach(open -> stored.addCommitted(open.producer().id()));
+        restore.addCuts(stored);
     }
 
     /** The manifest of a log that ends early has another last entry than its object, and so another name. */

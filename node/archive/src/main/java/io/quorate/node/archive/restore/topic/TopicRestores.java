@@ -2,6 +2,10 @@
 package io.quorate.node.archive.restore.topic;
 
 import io.quorate.internal.v1.ArchivedEnd;
+import io.quorate.node.archive.restore.RestorePoint;
+import io.quorate.node.groups.routing.ConsumerGroups;
+import io.quorate.node.cluster.coordinator.Gather;
+import io.quorate.internal.v1.StoredQueue;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ArchiveTrouble;
@@ -121,7 +125,7 @@ public final class TopicRestores {
             delete.accept(new Change.DeleteTopic(name, groupId));
             return;
         }
-        flush(groups, ANSWER_MILLIS, flushed -> {
+        flush(Stream.concat(groups.stream(), coordinatorsOfOffsets().stream()).toList(), ANSWER_MILLIS, flushed -> {
             if (!flushed.isWhole()) {
                 LOG.warn(
                         "topic {} could not be archived before its deletion; a restore may lack its last records",
@@ -145,6 +149,37 @@ public final class TopicRestores {
                 .flatMap(topic -> topic.partitions().stream())
                 .map(TopicState.PartitionState::groupId)
                 .toList();
+    }
+
+    /** A copy under another name is a new topic to all readers. */
+    private boolean bringsReaders(TopicRestore.Request request) {
+        return request.topic().equals(request.source()) && registry.features().isOn(Feature.RESTORED_READERS);
+    }
+
+    private List<Long> coordinatorsOfOffsets() {
+        return registry.topics().keySet().stream()
+                .filter(topic -> TopicName.isInternal(topic) && RestorePoint.hasOffsets(new GroupName(0, topic, 0)))
+                .flatMap(topic -> groupsOf(topic).stream())
+                .toList();
+    }
+
+    /** Queues and consumer groups share their names, and a group may have taken that of a deleted queue. */
+    private void checkQueueNames(TopicPlan plan, Consumer<Result<TopicPlan>> answer) {
+        ConsumerGroups groups = context.services().find(ConsumerGroups.class).orElseThrow();
+        Gather.<String, Result<Boolean>>all(
+                plan.restore().getQueuesList().stream()
+                        .map(StoredQueue::getQueue)
+                        .filter(queue -> registry.queues().named(queue).isEmpty())
+                        .toList(),
+                (queue, done) -> groups.exists(
+                        queue,
+                        found -> done.accept(found.flatMap(isTaken -> isTaken
+                                ? new Result.Refused<>(Refusal.of(
+                                        Reason.CHANGE_REFUSED,
+                                        "the topic had the queue \"" + queue + "\", and a consumer group has that name now;"
+                                                + " delete the group, or restore the topic without its queues and groups, with --as"))
+                                : found))),
+                checks -> answer.accept(Result.all(checks).map(free -> plan)));
     }
 
     /** The coordinators of transactions have the outcomes of the topic's records. */
@@ -246,6 +281,9 @@ public final class TopicRestores {
             long nowMillis = context.time().millis();
             List<Long> groups = new ArrayList<>(groupsOf(request.source()));
             groups.add(GroupName.METADATA.groupId());
+            if (bringsReaders(request)) {
+                groups.addAll(coordinatorsOfOffsets());
+            }
             flush(
                     groups,
                     FLUSH_MILLIS,
@@ -274,6 +312,7 @@ public final class TopicRestores {
             Consumer<Result<TopicRestore>> answer) {
         StoredArchive state = registry.archive();
         ArchiveSetup setup = archive.local().setup();
+        boolean bringsReaders = bringsReaders(request);
         long nowMillis = context.time().millis();
         context.registryLoop()
                 .<Result<TopicPlan>>offload(
@@ -281,13 +320,13 @@ public final class TopicRestores {
                         () -> Archive.contained(Receipt.shelfOf(setup.bucket(), state.getFolder()), () -> {
                             try {
                                 return TopicPlan.find(
-                                        setup.bucket(), state, request, flushedMillis, flushed, nowMillis);
+                                        setup.bucket(), state, request, flushedMillis, flushed, nowMillis, bringsReaders);
                             } catch (RecoveryRefusedException lacking) {
                                 return new Result.Refused<>(Refusal.of(
                                         Reason.CHANGE_REFUSED, lacking.getMessage() + "; " + lacking.cure()));
                             }
                         }),
-                        found -> found.orRefuse(answer, plan -> begin(request, plan, state.getFolder(), answer)),
+                        found -> found.orRefuse(answer, plan -> checkQueueNames(plan, checked -> checked.orRefuse(answer, same -> begin(request, plan, state.getFolder(), answer)))),
                         fault -> answer.accept(new Result.Refused<>(
                                 Copier.isOfOneObject(BucketException.kindOf(fault))
                                         ? Refusal.of(Reason.CHANGE_REFUSED, Copier.describe(fault))
