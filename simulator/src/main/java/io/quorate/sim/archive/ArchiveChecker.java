@@ -63,8 +63,8 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     /** By group id. */
     private final Map<Long, AppliedEntries> groups = new TreeMap<>();
 
-    /** The folders of earlier lives, each as the start of its keys. */
-    private final Set<String> closed = new TreeSet<>();
+    /** The folders of earlier lives, each as the start of its keys, with the time at which that life ended. */
+    private final Map<String, Long> closed = new TreeMap<>();
 
     /** The folders of groups that have changed since the last look. */
     private final Set<String> changed = new TreeSet<>();
@@ -147,7 +147,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     /** All nodes are down, and will start in another life, or as twins. The folders so far are not theirs. */
     public void onNewLife() {
-        bucket.direct().list("", "").forEach(entry -> closed.add(entry.name()));
+        bucket.direct().list("", "").forEach(entry -> closed.putIfAbsent(entry.name(), latestClock.getAsLong()));
         groups.values().forEach(AppliedEntries::onNewLife);
         objects.onNewLife();
         gaps.onNewLife();
@@ -218,11 +218,15 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     @Override
     public void onAsked(int node, String key, boolean isWrite) {
+        Long closedMillis = closed.get(key.substring(0, key.indexOf('/') + 1));
+        if (!isWrite && closedMillis != null && folder != 0 && closedMillis <= expiredMillis()) {
+            return;
+        }
         boolean isRepair = bucket.wasSpoilt(key.replace(".damaged", ""));
         if (!isWrite && !isRepair) {
             objects.checkDeletion(node, key);
         }
-        if (closed.contains(key.substring(0, key.indexOf('/') + 1))) {
+        if (closedMillis != null) {
             fail(Violation.of(Invariant.LIFE_KEEPS_TO_ITS_FOLDER, "n%d writes or deletes %s", node, key));
         }
     }
@@ -250,7 +254,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
     public void onPut(int node, String key, boolean isAnswered) {
         BucketShelf shelf = bucket.shelfOf(key);
         String name = key.substring(key.lastIndexOf('/') + 1);
-        if (closed.contains(BucketShelf.nameOf(shelf.folder()))) {
+        if (closed.containsKey(BucketShelf.nameOf(shelf.folder()))) {
             return;
         }
         if (shelf.group().equals(BucketShelf.RECEIPTS)) {
@@ -295,9 +299,13 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
 
     @Override
     public void onDeleted(String key) {
-        restores.onDeleted(
-                latestClock.getAsLong() - bucket.keepMillis() + PointChecker.EARLY_MILLIS + leadMillis.getAsLong());
+        restores.onDeleted(expiredMillis());
         onChanged(key);
+    }
+
+    /** No node may take a later time for expired. */
+    private long expiredMillis() {
+        return latestClock.getAsLong() - bucket.keepMillis() + PointChecker.EARLY_MILLIS + leadMillis.getAsLong();
     }
 
     private void onChanged(String key) {
@@ -319,7 +327,7 @@ public final class ArchiveChecker implements SimulatedBucket.Watcher {
         }
         folders.stream()
                 .map(bucket::shelfOf)
-                .filter(shelf -> objects.isOfLiveGroup(shelf, life.last()))
+                .filter(shelf -> shelf.folder() == folder && objects.isOfLiveGroup(shelf, life.last()))
                 .forEach(objects::checkNewestManifest);
         restores.trySome(life);
     }

@@ -225,6 +225,9 @@ public enum Feature {
     /** The restore of a topic under its own name has its queues, and names the archived logs with the offsets of its groups. */
     RESTORED_READERS(5),
 
+    /** The registry notes when a folder of the archive was replaced, and nodes tell whether they need it. It then expires. */
+    FOLDERS_EXPIRE(5),
+
     /** The registry remembers when users were deleted, so that their earlier certificates stay invalid. */
     DELETED_USERS(5);
 

@@ -221,7 +221,13 @@ public final class ClusterArchive {
                 .setUrl(local.setup().bucket().url())
                 .setKeepMs(local.setup().keepMillis());
         if (request.getOnlySettings()) {
-            return response.build();
+            // The originals in a former folder may stand in for damaged copies.
+            return response.setNeedsNoOtherFolder(
+                            !ExpiredFolders.candidatesIn(node.registry().archive())
+                                            .isEmpty()
+                                    && faults().isEmpty()
+                                    && remotePacks.areAllIn(request.getFolder()))
+                    .build();
         }
         response.setHasRemotePacks(request.getWantedCount() == 0 && remotePacks.exist());
         if (request.getReceipt().isEmpty()) {

@@ -37,6 +37,14 @@ final class DeletedGroups {
         return true;
     }
 
+    /** The groups that have objects in the folder of these receipts. */
+    static List<Long> groupIdsIn(BucketShelf receipts) {
+        return receipts.bucket().list(BucketShelf.nameOf(receipts.folder()), "").stream()
+                .filter(entry -> entry.name().matches("[0-9]{1,18}/"))
+                .map(entry -> Long.valueOf(entry.name().replace("/", "")))
+                .toList();
+    }
+
     private static boolean deleteBefore(
             BucketShelf receipts, List<Receipt> all, long keptNumber, ArchiveReceipt content) {
         receipts.delete(all.stream()
@@ -46,9 +54,7 @@ final class DeletedGroups {
 
         Set<Long> kept = new TreeSet<>();
         content.getEndsList().forEach(end -> kept.add(end.getGroupId()));
-        List<Long> deleted = receipts.bucket().list(BucketShelf.nameOf(receipts.folder()), "").stream()
-                .filter(entry -> entry.name().matches("[0-9]{1,18}/"))
-                .map(entry -> Long.valueOf(entry.name().replace("/", "")))
+        List<Long> deleted = groupIdsIn(receipts).stream()
                 .filter(groupId -> groupId < content.getNextGroupId() && !kept.contains(groupId))
                 .limit(MAX_FOLDERS)
                 .toList();

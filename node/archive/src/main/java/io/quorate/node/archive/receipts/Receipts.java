@@ -12,6 +12,7 @@ import io.quorate.node.api.EventKind;
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.cluster.coordinator.Gather;
 import io.quorate.node.cluster.metadata.RestoredRegistry;
+import io.quorate.node.cluster.metadata.Restores;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.archive.Archive;
@@ -86,6 +87,9 @@ final class Receipts {
 
     /** The {@code archive.keep} with which each node has answered last. */
     private final Map<NodeId, Long> keepMillis = new TreeMap<>();
+
+    /** By node: the only folder that it needs, by its last answer; 0 if it may need others. */
+    private final Map<NodeId, Long> freeOfFormers = new TreeMap<>();
 
     // By the monotonic clock.
     private long checkDueMillis;
@@ -169,7 +173,7 @@ final class Receipts {
             write(finished.get());
         } else if (now() >= checkDueMillis && state().getFolder() == 0) {
             commit(
-                    state().toBuilder()
+                    withFormerReplaced()
                             .setFolder(context.prng().nextLong() | 1)
                             .setBeganMs(context.time().millis())
                             .setClusterId(node.clusterId())
@@ -178,6 +182,18 @@ final class Receipts {
         } else if (now() >= checkDueMillis) {
             check();
         }
+    }
+
+    /** An upgrade deletes nothing, so only a folder that is replaced from that level on expires. A fork replaces none. */
+    private StoredArchive.Builder withFormerReplaced() {
+        StoredArchive.Builder next = state().toBuilder();
+        int last = next.getFormersCount() - 1;
+        if (last >= 0
+                && next.getFormers(last).getClusterId().equals(node.clusterId())
+                && context.registry().features().isOn(Feature.FOLDERS_EXPIRE)) {
+            next.getFormersBuilder(last).setReplacedMs(context.time().millis());
+        }
+        return next;
     }
 
     private void onFolderNamed() {
@@ -261,10 +277,12 @@ final class Receipts {
     private void askForSettings() {
         if (context.registry().features().isOn(Feature.CHECKED_ARCHIVE)) {
             keepMillis.keySet().retainAll(context.metadata().members());
+            long folder = state().getFolder();
             context.metadata()
                     .members()
                     .forEach(member ->
                             node.ask(member, request().setOnlySettings(true).build(), answer -> {
+                                freeOfFormers.put(member, answer.getNeedsNoOtherFolder() ? folder : 0);
                                 if (answer.getKeepMs() > 0) {
                                     keepMillis.put(member, answer.getKeepMs());
                                 }
@@ -445,6 +463,14 @@ final class Receipts {
                                 })));
     }
 
+    /** The first receipt of a folder comes after all old records are copied into it. The restore of a topic may read any folder. */
+    private boolean needsNoFormer() {
+        return state().getUntilMs() > 0
+                && context.registry().restores().unfinished().stream().noneMatch(Restores::isRunning)
+                && context.metadata().members().stream()
+                        .allMatch(member -> freeOfFormers.getOrDefault(member, 0L) == state().getFolder());
+    }
+
     private void deleteIfDue() {
         if (isDeleting || now() < deletionDueMillis) {
             return;
@@ -453,11 +479,15 @@ final class Receipts {
         BucketShelf shelf = shelf();
         long known = Receipt.ofName(state().getReceipt()).orElseThrow().number();
         long beforeMillis = node.local().expiredBefore();
+        List<StoredArchive.Former> formers = needsNoFormer() ? ExpiredFolders.candidatesIn(state()) : List.of();
 
         context.registryLoop()
                 .offload(
                         setup.uploads(),
-                        () -> Archive.contained(shelf, () -> DeletedGroups.deleteExpired(shelf, beforeMillis, known)),
+                        () -> Archive.contained(
+                                shelf,
+                                () -> DeletedGroups.deleteExpired(shelf, beforeMillis, known)
+                                        && ExpiredFolders.delete(setup.bucket(), formers, beforeMillis)),
                         isDone -> {
                             isDeleting = false;
                             deletionDueMillis = now() + (isDone ? setup.deletionMillis() : 0);

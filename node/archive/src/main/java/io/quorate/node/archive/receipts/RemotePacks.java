@@ -24,6 +24,16 @@ public record RemotePacks(MetadataService metadata, ReplicaReports replicas) {
         return replicas.groupIds().stream().anyMatch(groupId -> !of(groupId).isEmpty());
     }
 
+    /** False also while a replica cannot tell, because it is not open or has lost its base. */
+    boolean areAllIn(long folder) {
+        return replicas.groupIds().stream()
+                .allMatch(groupId ->
+                        replicas.base(groupId).filter(base -> !base.isLost()).isPresent()
+                                && of(groupId).stream()
+                                        .allMatch(pack ->
+                                                pack.location().orElseThrow().folder() == folder));
+    }
+
     /** The faults of a node that cannot reach that bucket. */
     List<ArchiveFault> unreachable(String cause) {
         List<ArchiveFault> faults = new ArrayList<>();

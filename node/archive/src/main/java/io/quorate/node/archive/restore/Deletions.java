@@ -2,7 +2,6 @@
 package io.quorate.node.archive.restore;
 
 import io.quorate.internal.v1.ArchivedEnd;
-import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.cluster.metadata.Change;
@@ -10,6 +9,7 @@ import io.quorate.node.cluster.metadata.MetadataCodec;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
 import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.group.GroupLog;
@@ -40,7 +40,12 @@ public final class Deletions {
      * @param queues those that read it
      */
     public record Deleted(
-            TopicState topic, long millis, Optional<StoredRestore> origin, long folder, List<ArchivedEnd> ends, List<QueueDefinition> queues) {}
+            TopicState topic,
+            long millis,
+            Optional<StoredRestore> origin,
+            long folder,
+            List<ArchivedEnd> ends,
+            List<QueueDefinition> queues) {}
 
     /** A loss in the folder that may hide a topic of the name. */
     public record Gap(long fromMillis, long untilMillis, String sentence) {}
@@ -169,7 +174,8 @@ public final class Deletions {
         return true;
     }
 
-    private void note(TopicState topic, LogEntry entry, List<StoredRestore> restoresBefore, List<QueueDefinition> queues) {
+    private void note(
+            TopicState topic, LogEntry entry, List<StoredRestore> restoresBefore, List<QueueDefinition> queues) {
         Optional<StoredRestore> origin = restoresBefore.stream()
                 .filter(restore -> restore.getTopic().equals(topic.name()))
                 .findFirst();
@@ -180,7 +186,13 @@ public final class Deletions {
         List<ArchivedEnd> ends = MetadataCodec.decode(entry.payload()).change() instanceof Change.DeleteTopic delete
                 ? MetadataCodec.archivedEndsOf(delete)
                 : List.of();
-        keep(new Deleted(topic, stampMillis, origin, registry.archive().getFolder(), ends, queues.stream().map(queue -> queue.keeping(name::equals)).toList()));
+        keep(new Deleted(
+                topic,
+                stampMillis,
+                origin,
+                registry.archive().getFolder(),
+                ends,
+                queues.stream().map(queue -> queue.keeping(name::equals)).toList()));
         boolean hadReceipt = registry.archive().getFolder() == folder.id()
                 && registry.archive().getUntilMs() > 0;
         if (topic.name().equals(name) && hadReceipt && stampMillis < folder.fromMillis()) {
@@ -193,7 +205,9 @@ public final class Deletions {
 
     private void keep(Deleted gone) {
         if (gone.topic().name().equals(name)) {
-            long rows = 1L + gone.topic().partitions().size() * (1L + gone.queues().size()) + gone.ends().size();
+            long rows = 1L
+                    + gone.topic().partitions().size() * (1L + gone.queues().size())
+                    + gone.ends().size();
             memory.take(GroupName.METADATA, PlanMemory.ROW_BYTES * rows);
             deleted.add(gone);
             return;

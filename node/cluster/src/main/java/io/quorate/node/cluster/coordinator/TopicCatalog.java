@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.coordinator;
 
-import io.quorate.node.api.Result;
-import java.util.Collection;
 import io.quorate.node.api.Refusal;
-import io.quorate.node.cluster.metadata.Restores;
+import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
+import io.quorate.node.cluster.metadata.Restores;
 import io.quorate.node.cluster.metadata.TopicState;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -71,8 +71,9 @@ record TopicRules(MetadataStateMachine registry, TopicLimits limits) {
                         .orElseGet(() -> new Outcome.Refused(
                                 Refusal.of(Reason.CHANGE_REFUSED, "the restore has ended meanwhile"))));
         if (outcome instanceof Outcome.TopicChanged changed) {
-            StoredRestore placed =
-                    restore.toBuilder().setGroupId(changed.topic().firstGroupId()).build();
+            StoredRestore placed = restore.toBuilder()
+                    .setGroupId(changed.topic().firstGroupId())
+                    .build();
             registry.restores()
                     .put(change.creation()
                             .flatMap(creation -> registry.queues().restore(creation.topic(), restore.getQueuesList()))

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.queue;
 
-import io.quorate.internal.v1.WaitingQueue;
 import io.quorate.internal.v1.StoredQueue;
+import io.quorate.internal.v1.WaitingQueue;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;

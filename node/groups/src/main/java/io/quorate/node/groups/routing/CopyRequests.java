@@ -266,7 +266,8 @@ record CopyRequests(
         return Command.Reset.atBreak(
                 name,
                 offsets.stream()
-                        .filter(offset -> group.stream().noneMatch(found -> found.offsets().containsKey(offset.partition())))
+                        .filter(offset -> group.stream()
+                                .noneMatch(found -> found.offsets().containsKey(offset.partition())))
                         .toList());
     }
 

@@ -132,14 +132,12 @@ record OffsetRequests(GroupRequests requests, Coordinators coordinators, TopicCa
     }
 
     private Attempts.Step<Stable> fetchStep(String group, Sender sender, Optional<Set<String>> topics) {
-        Attempts.Step<Stable> step = requests.withCurrentTopics(
-                group,
-                false,
-                (coordinator, done) -> topics.flatMap(catalog::whyNoOffsetsYet)
-                        .ifPresentOrElse(
-                                restoring -> done.accept(new Result.Refused<>(restoring)),
-                                () -> rewind.beforeRead(
-                                        coordinator, group, done, () -> coordinator.fetch(group, sender, topics, done))));
+        Attempts.Step<Stable> step = requests.withCurrentTopics(group, false, (coordinator, done) -> topics.flatMap(
+                        catalog::whyNoOffsetsYet)
+                .ifPresentOrElse(
+                        restoring -> done.accept(new Result.Refused<>(restoring)),
+                        () -> rewind.beforeRead(
+                                coordinator, group, done, () -> coordinator.fetch(group, sender, topics, done))));
         return done -> step.run(result -> done.accept(
                 result.isRefusedAs(Reason.UNKNOWN_GROUP) ? new Result.Ok<>(new Stable(List.of(), List.of())) : result));
     }

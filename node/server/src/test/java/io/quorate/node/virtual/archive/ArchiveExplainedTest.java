@@ -331,6 +331,8 @@ class ArchiveExplainedTest {
 
     private String beginNewLife() {
         String former = BucketShelf.nameOf(archived.state().getFolder());
+        // Otherwise the folder would expire before it counts as quiet.
+        cluster.all().forEach(node -> node.keepMillis = 10 * LATE_MILLIS);
         VirtualRecovery operator = new VirtualRecovery(cluster);
         operator.stopAll();
         operator.restore(operator.backUp());

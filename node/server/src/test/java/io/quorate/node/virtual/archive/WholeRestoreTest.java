@@ -8,41 +8,47 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.quorate.node.api.Freshness;
-import io.quorate.node.virtual.VirtualRecovery;
-import io.quorate.node.virtual.VirtualGroup;
-import io.quorate.node.virtual.WorkedQueue;
-import io.quorate.node.groups.api.OffsetApi;
-import java.util.Set;
-import java.util.HexFormat;
-import io.quorate.node.replication.queue.Settlement;
-import io.quorate.internal.v1.StoredRestore;
+import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredQueue;
-import org.junit.jupiter.params.provider.ValueSource;
+import io.quorate.internal.v1.StoredRestore;
+import io.quorate.internal.v1.VouchResponse;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.LatestValue;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.archive.api.TopicRestore.Stage;
+import io.quorate.node.archive.receipts.Receipt;
 import io.quorate.node.archive.restore.ClusterRestore;
+import io.quorate.node.archive.restore.Folder;
 import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.groups.api.OffsetApi;
+import io.quorate.node.replication.base.Blocks;
 import io.quorate.node.replication.base.Manifest;
+import io.quorate.node.replication.bucket.BucketShelf;
+import io.quorate.node.replication.queue.Settlement;
 import io.quorate.node.virtual.ArchivedCluster;
 import io.quorate.node.virtual.KeyedTopic;
 import io.quorate.node.virtual.TransactionalWriter;
 import io.quorate.node.virtual.VirtualCluster;
 import io.quorate.node.virtual.VirtualCluster.Answer;
+import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.VirtualRecovery;
+import io.quorate.node.virtual.WorkedQueue;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayName("A restore without any option")
 class WholeRestoreTest {
@@ -61,14 +67,18 @@ class WholeRestoreTest {
 
     /** Loses all machines, and plans on new ones. */
     private ClusterRestore planCluster() {
+        return planCluster("test");
+    }
+
+    private ClusterRestore planCluster(String clusterId) {
         cluster.running().forEach(VirtualNode::kill);
-        archived = archived.beside(3, "test");
+        archived = archived.beside(3, clusterId);
         cluster = archived.cluster;
         return ClusterRestore.plan(
                 cluster.node(1).disk(),
                 DATA,
                 archived.bucket,
-                new RestoreRequest(Optional.empty(), Optional.empty(), List.of(), Optional.empty(), false),
+                new RestoreRequest(Optional.empty(), Optional.empty(), List.of(), Optional.of(clusterId), false),
                 RestorePoint.Workers.ONE,
                 cluster.currentTimeMillis());
     }
@@ -132,15 +142,20 @@ class WholeRestoreTest {
         billing.work(500, worker);
         int seen = worker.assignments.size();
 
-        assertEquals(Stage.COPYING, ask(TABLE.topic(), TopicSettings.Change.NONE).value().stage());
+        assertEquals(
+                Stage.COPYING,
+                ask(TABLE.topic(), TopicSettings.Change.NONE).value().stage());
         Answer<OffsetApi.Stable> early = shipping.askAt(shipping.coordinator(), (api, answer) -> api.kafkaOffsets()
                 .fetch("shipping", OffsetApi.Sender.NO_MEMBER, Optional.of(Set.of(TABLE.topic())), answer));
         billing.work(3_000, worker);
 
-        assertEquals(List.of(2L), early.value().offsets().stream().map(OffsetApi.Offset::offset).toList());
+        assertEquals(
+                List.of(2L),
+                early.value().offsets().stream().map(OffsetApi.Offset::offset).toList());
         List<Long> starts = worker.assignments.stream()
                 .skip(seen)
-                .flatMap(assignment -> assignment.partitions().stream()).map(assigned -> assigned.committed().orElse(-1))
+                .flatMap(assignment -> assignment.partitions().stream())
+                .map(assigned -> assigned.committed().orElse(-1))
                 .distinct()
                 .toList();
         assertEquals(List.of(5L), starts);
@@ -156,7 +171,8 @@ class WholeRestoreTest {
         assertTrue(queue.settle(queue.lock(3), Settlement.Action.ACCEPT));
         cluster.delete(TABLE.topic()).value();
         if (isQueueDeleted) {
-            queue.<Boolean>administer((admin, answer) -> admin.delete("mailer", answer)).value();
+            queue.<Boolean>administer((admin, answer) -> admin.delete("mailer", answer))
+                    .value();
         }
 
         restoreTopic(TopicSettings.Change.NONE);
@@ -170,7 +186,8 @@ class WholeRestoreTest {
         write(1);
         WorkedQueue queue = new WorkedQueue(cluster, "mailer", TABLE).created();
         cluster.delete(TABLE.topic()).value();
-        queue.<Boolean>administer((admin, answer) -> admin.delete("mailer", answer)).value();
+        queue.<Boolean>administer((admin, answer) -> admin.delete("mailer", answer))
+                .value();
         new VirtualGroup(cluster, "mailer").commit(cluster.topic("other"), 0).value();
 
         String refusal = ask(TABLE.topic(), TopicSettings.Change.NONE).refusal().message();
@@ -188,6 +205,85 @@ class WholeRestoreTest {
                 .build();
 
         assertEquals("6a025808" + "720312016d" + "7a030a0171", HexFormat.of().formatHex(restore.toByteArray()));
+    }
+
+    /** Returns the folder of the cluster that was lost. */
+    private String restoreCluster(String clusterId) {
+        archived.awaitReceipt();
+        String former = BucketShelf.nameOf(archived.state().getFolder());
+        planCluster(clusterId).run(1, cluster.currentTimeMillis(), bytes -> {});
+        archived.start();
+        return former;
+    }
+
+    private boolean hasObjectsIn(String folder) {
+        return archived.bucket.objects.keySet().stream().anyMatch(key -> key.startsWith(folder));
+    }
+
+    @Test
+    @DisplayName("deletes the former folder after archive.keep, but not while a node may need it")
+    void formerFolderExpires() {
+        write(2);
+        String former = restoreCluster("test");
+        cluster.run(ArchivedCluster.KEEP_MILLIS / 2);
+        assertTrue(hasObjectsIn(former));
+        VirtualNode follower = cluster.node(cluster.metadataLeader().id().value() % 3 + 1);
+        follower.kill();
+        cluster.run(ArchivedCluster.KEEP_MILLIS);
+        assertTrue(hasObjectsIn(former));
+
+        follower.start();
+
+        cluster.poll("the expiry", () -> !hasObjectsIn(former));
+        restoreCluster("test");
+        cluster.lastingLeader(TABLE);
+        assertEquals(List.of("job=0", "job=1"), records());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"fork, false", "test, true"})
+    @DisplayName("keeps the folder of a fork's source, and one that a second cluster with its id has written since:")
+    void foreignFolderStays(String clusterId, boolean isWrittenLater) {
+        String former = restoreCluster(clusterId);
+        Folder folder = Folder.list(archived.bucket).stream()
+                .filter(each -> former.startsWith(each.name()))
+                .findFirst()
+                .orElseThrow();
+        if (isWrittenLater) {
+            long now = cluster.currentTimeMillis();
+            Blocks.put(
+                    Receipt.shelfOf(archived.bucket, folder.id()),
+                    new Receipt(folder.receipts().getLast().number() + 9, 1, now).name(),
+                    "QRTRCPT\n",
+                    folder.last().toBuilder()
+                            .setUntilMs(now)
+                            .setWrittenMs(now)
+                            .build()
+                            .toByteArray());
+        }
+
+        cluster.run(2 * ArchivedCluster.KEEP_MILLIS);
+
+        assertTrue(hasObjectsIn(former + "0/"));
+    }
+
+    @Test
+    @DisplayName("tells of the expiry of a folder in these bytes")
+    void bytesOfExpiry() {
+        HexFormat hex = HexFormat.of();
+
+        assertEquals(
+                "2007",
+                hex.formatHex(StoredArchive.Former.newBuilder()
+                        .setReplacedMs(7)
+                        .build()
+                        .toByteArray()));
+        assertEquals(
+                "2801",
+                hex.formatHex(VouchResponse.newBuilder()
+                        .setNeedsNoOtherFolder(true)
+                        .build()
+                        .toByteArray()));
     }
 
     @Test

@@ -57,8 +57,9 @@ final class ArchivedOffsets {
         long groupId = cut.getEnd().getGroupId();
         ArchivedLog log = ArchivedLog.list(new BucketShelf(bucket, restore.getSourceFolder(), groupId))
                 .inHistoryOf(cut.getEnd().getTerm());
-        ArchiveManifest manifest =
-                cut.getManifest().isEmpty() ? ArchiveManifest.NONE : ArchiveManifest.get(log.shelf(), cut.getManifest());
+        ArchiveManifest manifest = cut.getManifest().isEmpty()
+                ? ArchiveManifest.NONE
+                : ArchiveManifest.get(log.shelf(), cut.getManifest());
         GroupName name = new GroupName(groupId, "a coordinator of groups", coordinator);
         ArchivedOffsets archived = new ArchivedOffsets(
                 new GroupCut(name, log, manifest, cut.getEnd().getIndex(), 0, false),

@@ -2,12 +2,10 @@
 package io.quorate.node.archive.restore.topic;
 
 import io.quorate.internal.v1.StoredRestore;
-import io.quorate.node.groups.routing.ConsumerGroups;
-import io.quorate.node.groups.api.CopiedOffsets;
-import io.quorate.node.api.Refusal;
 import io.quorate.internal.v1.StoredRestore.Stage;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.archive.restore.Intact;
@@ -15,6 +13,8 @@ import io.quorate.node.cluster.metadata.Outcome;
 import io.quorate.node.cluster.metadata.Restores;
 import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.groups.api.CopiedOffsets;
+import io.quorate.node.groups.routing.ConsumerGroups;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.Bucket;
@@ -122,7 +122,8 @@ final class Copier {
     /** Only the founders of a partition know why it does not start, and this node need not be one. */
     private static List<String> obstaclesOf(Progress progress, Optional<ArchiveTrouble> ofOrigins) {
         if (progress.refusal.isPresent()) {
-            return List.of("the groups have not got their offsets yet: " + progress.refusal.get().message());
+            return List.of("the groups have not got their offsets yet: "
+                    + progress.refusal.get().message());
         }
         boolean starts = progress.restore.getStage() == Stage.STAGE_STARTING;
         return (starts ? ofOrigins : progress.trouble)
@@ -310,7 +311,10 @@ final class Copier {
                 .offload(
                         archive.setup().uploads(),
                         () -> Archive.contained(
-                                new BucketShelf(bucket, restore.getSourceFolder(), restore.getCoordinators(number).getEnd().getGroupId()),
+                                new BucketShelf(
+                                        bucket,
+                                        restore.getSourceFolder(),
+                                        restore.getCoordinators(number).getEnd().getGroupId()),
                                 () -> ArchivedOffsets.copiesOf(bucket, restore, number, topic)),
                         copies -> {
                             isCopying = false;
@@ -319,7 +323,10 @@ final class Copier {
                                     .find(ConsumerGroups.class)
                                     .orElseThrow()
                                     .copiedOffsets()
-                                    .copy(CopiedOffsets.Stamp.OF_RESTORE, copies, results -> onStored(progress, results));
+                                    .copy(
+                                            CopiedOffsets.Stamp.OF_RESTORE,
+                                            copies,
+                                            results -> onStored(progress, results));
                         },
                         fault -> onFault(progress, fault));
     }

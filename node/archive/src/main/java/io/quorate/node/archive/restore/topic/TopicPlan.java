@@ -2,9 +2,6 @@
 package io.quorate.node.archive.restore.topic;
 
 import io.quorate.internal.v1.ArchivedEnd;
-import io.quorate.node.cluster.queue.QueueDefinition;
-import io.quorate.node.cluster.queue.DefinitionCodec;
-import java.util.stream.Collectors;
 import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.logstore.StorageException;
@@ -22,6 +19,8 @@ import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
 import io.quorate.node.archive.restore.RestoredTopic;
 import io.quorate.node.cluster.metadata.TopicState;
+import io.quorate.node.cluster.queue.DefinitionCodec;
+import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.replication.archive.ArchiveManifest;
 import io.quorate.node.replication.archive.ArchivedLog;
@@ -38,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * A topic in the archive, and how it is restored.
@@ -95,7 +95,7 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 break;
             }
             try {
-                // No node deletes a former folder, so its topics would otherwise be a further choice for ever.
+                // A former folder may stay, and its topics would otherwise be a further choice for ever.
                 Optional<Folder> former = readFormer(bucket, id, atMillis, doubts)
                         .filter(life -> !hasOne
                                 || untilMillis - life.untilMillis()
@@ -140,10 +140,17 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
     }
 
     private static TopicPlan of(
-            TopicRestore.Request request, Namesakes.Found found, List<String> doubts, long nowMillis, boolean bringsReaders) {
+            TopicRestore.Request request,
+            Namesakes.Found found,
+            List<String> doubts,
+            long nowMillis,
+            boolean bringsReaders) {
         // A loss is accepted only by name, so the plan must then know of all damage.
         Holdings holdings = Holdings.of(
-                bringsReaders ? found.point().get().withOffsets() : found.point().get(), request.acceptsLoss() ? Long.MAX_VALUE : RestoreRequest.Reach.USUAL_READ_BYTES);
+                bringsReaders
+                        ? found.point().get().withOffsets()
+                        : found.point().get(),
+                request.acceptsLoss() ? Long.MAX_VALUE : RestoreRequest.Reach.USUAL_READ_BYTES);
         RestorePoint point = holdings.point();
         List<Loss> losses = holdings.losses();
         if (!losses.isEmpty() && !request.acceptsLoss()) {
@@ -179,15 +186,16 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
         cuts.forEach(cut -> add(restore, cut, holdings, losses));
         TopicSettings settings =
                 request.settings().withTiering(source.settings()).applyTo(source.settings());
-        List<String> sentences = new ArrayList<>(List.of(
-                "topic " + request.topic() + " gets the records that " + source.name() + " had " + when
-                        + Instant.ofEpochMilli(point.millis()),
-                "partitions: " + cuts.size() + ", offsets: "
-                        + cuts.stream().mapToLong(GroupCut::nextOffset).sum() + ", settings: "
-                        + (settings.given().isEmpty() ? "the defaults" : settings.given()),
-                bringsReaders
-                        ? addReaders(restore, found, cuts, holdings)
-                        : "the restored topic has no queues, and consumer groups have no offsets in it; quorate group reset sets them"));
+        List<String> sentences = new ArrayList<>(
+                List.of(
+                        "topic " + request.topic() + " gets the records that " + source.name() + " had " + when
+                                + Instant.ofEpochMilli(point.millis()),
+                        "partitions: " + cuts.size() + ", offsets: "
+                                + cuts.stream().mapToLong(GroupCut::nextOffset).sum() + ", settings: "
+                                + (settings.given().isEmpty() ? "the defaults" : settings.given()),
+                        bringsReaders
+                                ? addReaders(restore, found, cuts, holdings)
+                                : "the restored topic has no queues, and consumer groups have no offsets in it; quorate group reset sets them"));
         if (!settings.isRetentionOff() && settings.get(TopicSetting.RETENTION_MS) > 0) {
             String retention = TimeSpan.format(Duration.ofMillis(settings.get(TopicSetting.RETENTION_MS)));
             String deletion = "retention deletes at once the records that are older than " + retention;
@@ -195,7 +203,8 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                     && cuts.stream().anyMatch(cut -> RestoredTopic.isPastRetention(cut, settings, nowMillis))) {
                 throw new RecoveryRefusedException(
                         deletion + ", and the topic has such",
-                        "name its retention.ms: --retention 0 keeps them, and --retention " + retention + " deletes them");
+                        "name its retention.ms: --retention 0 keeps them, and --retention " + retention
+                                + " deletes them");
             }
             sentences.add(deletion + "; --retention 0 keeps them");
         }
@@ -295,8 +304,11 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 groups += more;
             }
         }
-        return "consumer groups that get their offsets back: " + groups + "; queues that get their unfinished records back: "
-                + (queues.isEmpty() ? "none" : queues.stream().map(QueueDefinition::name).collect(Collectors.joining(", ")));
+        return "consumer groups that get their offsets back: " + groups
+                + "; queues that get their unfinished records back: "
+                + (queues.isEmpty()
+                        ? "none"
+                        : queues.stream().map(QueueDefinition::name).collect(Collectors.joining(", ")));
     }
 
     private static StoredRestore.Cut.Builder storedOf(GroupCut cut) {

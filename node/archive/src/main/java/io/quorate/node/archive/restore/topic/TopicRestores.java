@@ -2,11 +2,8 @@
 package io.quorate.node.archive.restore.topic;
 
 import io.quorate.internal.v1.ArchivedEnd;
-import io.quorate.node.archive.restore.RestorePoint;
-import io.quorate.node.groups.routing.ConsumerGroups;
-import io.quorate.node.cluster.coordinator.Gather;
-import io.quorate.internal.v1.StoredQueue;
 import io.quorate.internal.v1.StoredArchive;
+import io.quorate.internal.v1.StoredQueue;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.Refusal;
@@ -16,6 +13,8 @@ import io.quorate.node.archive.api.TopicRestore;
 import io.quorate.node.archive.receipts.ClusterArchive;
 import io.quorate.node.archive.receipts.Flushed;
 import io.quorate.node.archive.receipts.Receipt;
+import io.quorate.node.archive.restore.RestorePoint;
+import io.quorate.node.cluster.coordinator.Gather;
 import io.quorate.node.cluster.metadata.Change;
 import io.quorate.node.cluster.metadata.MetadataCodec;
 import io.quorate.node.cluster.metadata.MetadataStateMachine;
@@ -25,6 +24,7 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.recovery.RecoveryRefusedException;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.feature.Feature;
+import io.quorate.node.groups.routing.ConsumerGroups;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.bucket.ArchiveSetup;
 import io.quorate.node.replication.bucket.BucketException;
@@ -174,10 +174,12 @@ public final class TopicRestores {
                 (queue, done) -> groups.exists(
                         queue,
                         found -> done.accept(found.flatMap(isTaken -> isTaken
-                                ? new Result.Refused<>(Refusal.of(
-                                        Reason.CHANGE_REFUSED,
-                                        "the topic had the queue \"" + queue + "\", and a consumer group has that name now;"
-                                                + " delete the group, or restore the topic without its queues and groups, with --as"))
+                                ? new Result.Refused<>(
+                                        Refusal.of(
+                                                Reason.CHANGE_REFUSED,
+                                                "the topic had the queue \"" + queue
+                                                        + "\", and a consumer group has that name now;"
+                                                        + " delete the group, or restore the topic without its queues and groups, with --as"))
                                 : found))),
                 checks -> answer.accept(Result.all(checks).map(free -> plan)));
     }
@@ -320,13 +322,24 @@ public final class TopicRestores {
                         () -> Archive.contained(Receipt.shelfOf(setup.bucket(), state.getFolder()), () -> {
                             try {
                                 return TopicPlan.find(
-                                        setup.bucket(), state, request, flushedMillis, flushed, nowMillis, bringsReaders);
+                                        setup.bucket(),
+                                        state,
+                                        request,
+                                        flushedMillis,
+                                        flushed,
+                                        nowMillis,
+                                        bringsReaders);
                             } catch (RecoveryRefusedException lacking) {
                                 return new Result.Refused<>(Refusal.of(
                                         Reason.CHANGE_REFUSED, lacking.getMessage() + "; " + lacking.cure()));
                             }
                         }),
-                        found -> found.orRefuse(answer, plan -> checkQueueNames(plan, checked -> checked.orRefuse(answer, same -> begin(request, plan, state.getFolder(), answer)))),
+                        found -> found.orRefuse(
+                                answer,
+                                plan -> checkQueueNames(
+                                        plan,
+                                        checked -> checked.orRefuse(
+                                                answer, same -> begin(request, plan, state.getFolder(), answer)))),
                         fault -> answer.accept(new Result.Refused<>(
                                 Copier.isOfOneObject(BucketException.kindOf(fault))
                                         ? Refusal.of(Reason.CHANGE_REFUSED, Copier.describe(fault))
