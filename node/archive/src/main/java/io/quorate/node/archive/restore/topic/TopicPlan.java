@@ -184,8 +184,10 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 .setAtMs(point.millis())
                 .setSourceFolder(point.folder().id());
         cuts.forEach(cut -> add(restore, cut, holdings, losses));
-        TopicSettings settings =
-                request.settings().withTiering(source.settings()).applyTo(source.settings());
+        TopicSettings settings = request.settings()
+                .withCompaction(source.settings())
+                .withTiering(source.settings())
+                .applyTo(source.settings());
         List<String> sentences = new ArrayList<>(
                 List.of(
                         "topic " + request.topic() + " gets the records that " + source.name() + " had " + when
