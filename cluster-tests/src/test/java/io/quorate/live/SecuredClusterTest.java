@@ -322,6 +322,12 @@ class SecuredClusterTest {
             client.admin().createTopic(KafkaVisitor.TOPIC, 3, 3);
 
             assertVisits(project, here.apply("127.0.0.1:19092,127.0.0.1:19093,127.0.0.1:19094"), "");
+
+            // The cluster was founded once, so a node whose volume is gone waits.
+            cluster.run(compose + "down --timeout 0; docker volume rm " + project + "_n1");
+            cluster.run(compose + "up -d --no-build n1");
+            Await.slowly("node 1 waits", LiveCluster.START_LIMIT, () -> cluster.run(compose + "logs n1")
+                    .contains("node 1 waits to join"));
         } finally {
             cluster.run(compose + "down --timeout 0 --volumes");
         }
