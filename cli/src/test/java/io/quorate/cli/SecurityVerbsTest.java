@@ -240,6 +240,9 @@ class SecurityVerbsTest {
         says(0, "logged in as bob", status);
         ok("user remove bob");
         says(4, "there is no user bob", "user remove bob");
+        ok("user add bob --no-password");
+        says(7, "UNAUTHENTICATED", status);
+        ok("user remove bob");
     }
 
     @Test

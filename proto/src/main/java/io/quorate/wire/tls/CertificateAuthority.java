@@ -28,6 +28,7 @@ public final class CertificateAuthority {
     private static final Duration YEAR = Duration.ofDays(365);
     private static final Duration LONGEST = YEAR.multipliedBy(100);
     private static final String ROLE = ":authority";
+    private static final String NAME = "Quorate authority ";
     private static final int MAX_COMMON_NAME = 64;
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -95,8 +96,7 @@ public final class CertificateAuthority {
     /** Creates an authority that is valid for the given time. */
     public static CertificateAuthority create(String cluster, Duration time) {
         // The name is unique, so that a file can hold an old authority beside its successor.
-        Party self =
-                newParty(checked(cluster), "Quorate authority " + HexFormat.of().toHexDigits(RANDOM.nextInt()));
+        Party self = newParty(checked(cluster), NAME + HexFormat.of().toHexDigits(RANDOM.nextInt()));
         return of(certify(
                 self,
                 self,
@@ -117,6 +117,15 @@ public final class CertificateAuthority {
                         () -> new IllegalArgumentException(
                                 "the authority was not made by `quorate cert init`; issue its certificates with its own tools. Or add a second authority: run `quorate cert init CLUSTER --dir NEW_DIR`, append its ca.crt to tls.ca_file on the nodes, and issue with that --dir"));
         return new CertificateAuthority(checked(cluster), own, Validity.fromNow(YEAR));
+    }
+
+    /**
+     * Returns when a certificate was issued, to the second. Of another maker's authority only the start of the validity is
+     * known, which may be earlier.
+     */
+    public static Instant issuedAt(X509Certificate certificate) {
+        Instant from = certificate.getNotBefore().toInstant();
+        return certificate.getIssuerX500Principal().getName().startsWith("CN=" + NAME) ? from.plus(CLOCK_MARGIN) : from;
     }
 
     /** The authority's key and certificate. */

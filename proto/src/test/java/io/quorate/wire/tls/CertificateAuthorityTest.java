@@ -2,6 +2,7 @@
 package io.quorate.wire.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +10,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -35,6 +37,18 @@ class CertificateAuthorityTest {
         assertEquals(
                 OptionalInt.empty(), Identities.nodeOf(AUTHORITY.issueUser("2").certificate(), "shop_1"));
         assertEquals(Optional.empty(), Identities.userOf(node, "shop_1"));
+    }
+
+    @Test
+    @DisplayName("knows when it has issued a certificate, although that is valid from earlier")
+    void issuedAt() {
+        Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        X509Certificate user =
+                AUTHORITY.validFor(Duration.ofDays(1)).issueUser("ann").certificate();
+
+        Instant issued = CertificateAuthority.issuedAt(user);
+
+        assertFalse(issued.isBefore(before) || issued.isAfter(Instant.now()), issued::toString);
     }
 
     @Test

@@ -43,7 +43,7 @@ final class SimulatedUser {
 
     Optional<ClientCertificate> certificate() {
         return ForeignName.subjectIn(name)
-                .map(subject -> new ClientCertificate(List.of(), subject, Long.MAX_VALUE, "01"));
+                .map(subject -> new ClientCertificate(List.of(), subject, 0, Long.MAX_VALUE, "01"));
     }
 
     Quota quota() {

@@ -72,6 +72,7 @@ final class AccessConditions {
                                                 IssuerTable.optionsIn(
                                                         ((AccessChange.OfIssuer) change.unwrapped()).command()));
                             case NAMESPACES -> "namespaces";
+                            case DELETED_USERS -> "the times at which users were deleted";
                             case QUEUES -> "limits of queues";
                             default -> "passwords for SCRAM";
                         }))

@@ -44,7 +44,8 @@ public sealed interface AccessChange {
         SET_SCRAM,
         SET_SECRET,
         COPIED,
-        PUT_USER
+        PUT_USER,
+        PUT_DELETION
     }
 
     Kind kind();
@@ -70,11 +71,17 @@ public sealed interface AccessChange {
             case SET_SCRAM, SET_SECRET -> Feature.SCRAM_LOGINS;
             case CREATE_NAMESPACE, ALTER_NAMESPACE ->
                 change.namespaceEdit().orElseThrow().limitsQueues() ? Feature.QUEUES : Feature.NAMESPACES;
-            case COPIED, PUT_USER -> Feature.LINKS;
+            case COPIED ->
+                ((Copied) change).steps().stream().anyMatch(PutDeletion.class::isInstance)
+                        ? Feature.DELETED_USERS
+                        : Feature.LINKS;
+            case PUT_USER -> Feature.LINKS;
+            case PUT_DELETION -> Feature.DELETED_USERS;
+            case DELETE_USER -> ((DeleteUser) change).timeMillis() > 0 ? Feature.DELETED_USERS : Feature.SECURITY;
             case DELEGATED, DELETE_NAMESPACE, SET_FULL -> Feature.NAMESPACES;
             case ADD_RULES -> featureOf(((AddRules) change).rules());
             case REMOVE_RULES -> featureOf(((RemoveRules) change).rules());
-            case ONCE, SET_MODE, DELETE_USER, CREATE_TOKEN, REVOKE_TOKEN, SET_QUOTA -> Feature.SECURITY;
+            case ONCE, SET_MODE, CREATE_TOKEN, REVOKE_TOKEN, SET_QUOTA -> Feature.SECURITY;
         };
     }
 
@@ -282,10 +289,23 @@ public sealed interface AccessChange {
         }
     }
 
-    record DeleteUser(String user) implements AccessChange {
+    /** @param timeMillis the user's certificates from before this time stay invalid; 0 if the time is not remembered */
+    record DeleteUser(String user, long timeMillis) implements AccessChange {
+        public DeleteUser(String user) {
+            this(user, 0);
+        }
+
         @Override
         public Kind kind() {
             return Kind.DELETE_USER;
+        }
+    }
+
+    /** A step of a standby, which copies one of {@link AccessState#deletions}. */
+    record PutDeletion(String name, long timeMillis) implements AccessChange {
+        @Override
+        public Kind kind() {
+            return Kind.PUT_DELETION;
         }
     }
 

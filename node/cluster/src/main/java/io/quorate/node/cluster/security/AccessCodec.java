@@ -14,6 +14,7 @@ import io.quorate.internal.v1.IssuerCommand;
 import io.quorate.internal.v1.SetPasswordCommand;
 import io.quorate.internal.v1.SetScramCommand;
 import io.quorate.internal.v1.StoredAccess;
+import io.quorate.internal.v1.StoredDeletion;
 import io.quorate.internal.v1.StoredHistory;
 import io.quorate.internal.v1.StoredPassword;
 import io.quorate.internal.v1.StoredRules;
@@ -95,7 +96,14 @@ public final class AccessCodec {
             }
             case PUT_USER -> command.setPutUser(encode(((AccessChange.PutUser) change).user()));
             case SET_SECRET -> command.setSetSecret(encode(((AccessChange.SetSecret) change).secret()));
-            case DELETE_USER -> command.setDeleteUser(((AccessChange.DeleteUser) change).user());
+            case DELETE_USER -> {
+                AccessChange.DeleteUser delete = (AccessChange.DeleteUser) change;
+                yield command.setDeleteUser(delete.user()).setDeletedMs(delete.timeMillis());
+            }
+            case PUT_DELETION -> {
+                AccessChange.PutDeletion put = (AccessChange.PutDeletion) change;
+                yield command.setPutDeletion(encodeDeletion(put.name(), put.timeMillis()));
+            }
             case CREATE_TOKEN -> command.setCreateToken(encode(((AccessChange.CreateToken) change).token()));
             case REVOKE_TOKEN -> command.setRevokeToken(((AccessChange.RevokeToken) change).id());
             case ADD_RULES -> command.setAddRules(encode(((AccessChange.AddRules) change).rules()));
@@ -170,7 +178,11 @@ public final class AccessCodec {
                                 .toList());
             case PUT_USER -> new AccessChange.PutUser(decode(command.getPutUser()));
             case SET_SECRET -> new AccessChange.SetSecret(decode(command.getSetSecret()));
-            case DELETE_USER -> new AccessChange.DeleteUser(command.getDeleteUser());
+            case DELETE_USER -> new AccessChange.DeleteUser(command.getDeleteUser(), command.getDeletedMs());
+            case PUT_DELETION ->
+                new AccessChange.PutDeletion(
+                        command.getPutDeletion().getName(),
+                        command.getPutDeletion().getDeletedMs());
             case CREATE_TOKEN -> new AccessChange.CreateToken(decode(command.getCreateToken()));
             case REVOKE_TOKEN -> new AccessChange.RevokeToken(command.getRevokeToken());
             case ADD_RULES -> new AccessChange.AddRules(decode(command.getAddRules()));
@@ -210,10 +222,17 @@ public final class AccessCodec {
         if (!image.copied().equals(AccessState.History.NONE)) {
             stored.setCopied(encode(image.copied()));
         }
+        image.deletions().forEach((name, millis) -> stored.addDeletions(encodeDeletion(name, millis)));
         return stored.build();
     }
 
+    private static StoredDeletion encodeDeletion(String name, long millis) {
+        return StoredDeletion.newBuilder().setName(name).setDeletedMs(millis).build();
+    }
+
     public static AccessState.Image decode(StoredAccess stored) {
+        SortedMap<String, Long> deletions = new TreeMap<>();
+        stored.getDeletionsList().forEach(deletion -> deletions.put(deletion.getName(), deletion.getDeletedMs()));
         SortedMap<String, Quota> quotas = new TreeMap<>();
         stored.getQuotasList()
                 .forEach(quota ->
@@ -232,7 +251,8 @@ public final class AccessCodec {
                         .map(done -> new AccessState.Done(done.getKey(), done.getThings()))
                         .toList(),
                 Optional.of(decode(stored.getSecret())).filter(secret -> secret.size() > 0),
-                decode(stored.getCopied()));
+                decode(stored.getCopied()),
+                deletions);
     }
 
     /** Returns a digest, and then the {@link AccessCopy} that it covers. That lacks all that is this cluster's own matter. */

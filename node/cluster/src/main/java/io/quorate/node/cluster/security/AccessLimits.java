@@ -14,6 +14,10 @@ public final class AccessLimits {
     public static final int MAX_USERS = 5_000;
     public static final int MAX_SANS = 10_000;
     public static final int MAX_SANS_PER_USER = 8;
+
+    /** Names and SANs of deleted users. It exceeds the two limits above together, so some are not in use. */
+    public static final int MAX_DELETIONS = 20_000;
+
     public static final int MAX_TOKENS = 10_000;
 
     /** Users create their own tokens, so one user must not be able to take all. */

@@ -29,6 +29,9 @@ import java.util.stream.Stream;
  * on, some enabled local user may alter the cluster. Event loop only.
  */
 public final class AccessState {
+    /** In {@link #deletions}: the newest deletion that is forgotten. */
+    public static final String FORGOTTEN = "";
+
     /** An immutable copy of the state, for a snapshot. */
     public record Image(
             long revision,
@@ -42,7 +45,8 @@ public final class AccessState {
             List<Issuer> issuers,
             List<Done> requests,
             Optional<Payload> secret,
-            History copied) {}
+            History copied,
+            SortedMap<String, Long> deletions) {}
 
     /**
      * A point in the history of a cluster's users and rules.
@@ -88,6 +92,7 @@ public final class AccessState {
         secret = image.secret();
         copied = image.copied();
         image.users().forEach(users::put);
+        users.restoreDeletions(image.deletions());
         image.tokens().forEach(tokens::put);
         image.rules().forEach(rules::add);
         quotas.putAll(image.quotas());
@@ -109,7 +114,8 @@ public final class AccessState {
                 issuers.all(),
                 List.copyOf(requests.values()),
                 secret,
-                copied);
+                copied,
+                new TreeMap<>(deletions()));
     }
 
     // ---- questions
@@ -153,6 +159,14 @@ public final class AccessState {
 
     public List<User> users() {
         return List.copyOf(users.all());
+    }
+
+    /**
+     * Returns the live times at which users were deleted, in ms since 1970, by their names and SANs. A certificate from
+     * before such a time must not log in by that name.
+     */
+    public SortedMap<String, Long> deletions() {
+        return users.deletions();
     }
 
     /** The token may have expired. */
@@ -313,13 +327,21 @@ public final class AccessState {
                         () -> dispatch(delegated.change()));
             }
             case COPIED -> copyAll((AccessChange.Copied) change);
-            case PUT_USER -> refused("only a standby replaces a user");
+            case PUT_USER, PUT_DELETION -> refused("only a standby replaces a user");
             case BOOTSTRAP -> bootstrap((AccessChange.Bootstrap) change);
             case SET_MODE -> setMode((AccessChange.SetMode) change);
             case CREATE_USER -> create((AccessChange.CreateUser) change);
             case ALTER_USER -> {
                 AccessChange.AlterUser alter = (AccessChange.AlterUser) change;
-                yield users.find(alter.user()).flatMap(user -> alter(user, alter.applyTo(user)));
+                yield users.find(alter.user()).flatMap(user -> {
+                    User after = alter.applyTo(user);
+                    Result<Integer> result = alter(user, after);
+                    if (result instanceof Result.Ok<Integer>) {
+                        users.assumeForgottenDeletions(
+                                after.sans().stream().filter(san -> !user.sans().contains(san)));
+                    }
+                    return result;
+                });
             }
             case SET_PASSWORD -> {
                 AccessChange.SetPassword set = (AccessChange.SetPassword) change;
@@ -339,10 +361,12 @@ public final class AccessState {
                 }
                 yield changed(0);
             }
-            case DELETE_USER ->
-                user(((AccessChange.DeleteUser) change).user())
-                        .map(this::delete)
+            case DELETE_USER -> {
+                AccessChange.DeleteUser delete = (AccessChange.DeleteUser) change;
+                yield user(delete.user())
+                        .map(user -> delete(user, delete.timeMillis()))
                         .orElse(changed(0));
+            }
             case CREATE_TOKEN -> {
                 Token token = ((AccessChange.CreateToken) change).token();
                 yield users.find(token.user())
@@ -426,6 +450,7 @@ public final class AccessState {
         return unless(users.whyNot(user).or(() -> shares.whyNoUser(user.name())), () -> {
             lastUserId++;
             users.put(user);
+            users.assumeForgottenDeletions(user.names());
             return changed(1);
         });
     }
@@ -464,7 +489,7 @@ public final class AccessState {
                 () -> unlessLockedOut(isManager(before), List.of(after), users::put, undone -> users.put(before)));
     }
 
-    private Result<Integer> delete(User user) {
+    private Result<Integer> delete(User user, long timeMillis) {
         Result<Integer> result =
                 unlessLockedOut(isManager(user), List.of(user), gone -> users.remove(gone.name()), users::put);
         if (result instanceof Result.Ok<Integer>) {
@@ -472,6 +497,9 @@ public final class AccessState {
             rules.of(user.name()).forEach(rules::remove);
             quotas.remove(user.name());
             namespaces.removeAdministrator(user.name());
+            if (timeMillis > 0) {
+                user.names().forEach(name -> users.putDeletion(name, timeMillis));
+            }
         }
         return result;
     }
@@ -529,6 +557,11 @@ public final class AccessState {
                 .isPresent();
     }
 
+    /** Returns the name of the user that has this SAN; any other name is returned as it is. */
+    public String ownerOf(String name) {
+        return users.withSan(name).map(User::name).orElse(name);
+    }
+
     /** An older state would undo revocations, and a source that was founded anew would take all users away. */
     public Optional<Refusal> whyNotCopied(History source) {
         String cause = copied.id().size() > 0 && !copied.id().equals(source.id())
@@ -575,6 +608,13 @@ public final class AccessState {
                 yield unlessLocal(Stream.of(user.name()), () -> put(user));
             }
             case DELETE_USER -> unlessLocal(Stream.of(((AccessChange.DeleteUser) step).user()), () -> dispatch(step));
+            case PUT_DELETION -> {
+                AccessChange.PutDeletion put = (AccessChange.PutDeletion) step;
+                yield unlessLocal(Stream.of(ownerOf(put.name())), () -> {
+                    users.putDeletion(put.name(), put.timeMillis());
+                    return changed(1);
+                });
+            }
             case CREATE_TOKEN -> {
                 Token token = ((AccessChange.CreateToken) step).token();
                 yield ifCopied(Stream.of(token.user()), () -> users.find(token.user())

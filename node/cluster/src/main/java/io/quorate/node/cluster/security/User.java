@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A person or program that can log in.
@@ -45,6 +46,11 @@ public record User(
 
     public User withId(long other) {
         return new User(name, other, enabled, administrator, auditor, passwords, sans, copied);
+    }
+
+    /** The name and the SANs: all by which a certificate can identify this user. */
+    public Stream<String> names() {
+        return Stream.concat(Stream.of(name), sans.stream());
     }
 
     boolean hasStoredLogin() {

@@ -5,15 +5,27 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/** The users, by name and by subject alternative name. Part of {@link AccessState}. */
+/**
+ * The users, by name and by subject alternative name, and the times at which such names were deleted. Part of
+ * {@link AccessState}.
+ *
+ * <p>A full table forgets the oldest deletion whose name is not in use. Each name that comes into use afterwards may be
+ * that one, so it counts as deleted at that time. The users that exist are not affected.
+ */
 final class UserTable {
     private final SortedMap<String, User> byName = new TreeMap<>();
     private final Map<String, User> bySan = new TreeMap<>();
+
+    /** See {@link AccessState#deletions}. */
+    private final SortedMap<String, Long> deletions = new TreeMap<>();
 
     Optional<User> named(String name) {
         return Optional.ofNullable(byName.get(name));
@@ -64,6 +76,39 @@ final class UserTable {
         remove(user.name());
         byName.put(user.name(), user);
         user.sans().forEach(san -> bySan.put(san, user));
+    }
+
+    SortedMap<String, Long> deletions() {
+        return Collections.unmodifiableSortedMap(deletions);
+    }
+
+    void restoreDeletions(SortedMap<String, Long> stored) {
+        deletions.putAll(stored);
+    }
+
+    /** @param name of a user, or a SAN */
+    void putDeletion(String name, long millis) {
+        deletions.merge(name, millis, Math::max);
+        while (deletions.size() > AccessLimits.MAX_DELETIONS) {
+            String oldest = deletions.entrySet().stream()
+                    .filter(each -> !each.getKey().equals(AccessState.FORGOTTEN) && !isInUse(each.getKey()))
+                    .min(Map.Entry.comparingByValue())
+                    .orElseThrow()
+                    .getKey();
+            deletions.merge(AccessState.FORGOTTEN, Objects.requireNonNull(deletions.remove(oldest)), Math::max);
+        }
+    }
+
+    /** Call it for the names that have just come into use. */
+    void assumeForgottenDeletions(Stream<String> names) {
+        Long forgotten = deletions.get(AccessState.FORGOTTEN);
+        if (forgotten != null) {
+            names.filter(name -> !deletions.containsKey(name)).forEach(name -> putDeletion(name, forgotten));
+        }
+    }
+
+    private boolean isInUse(String name) {
+        return byName.containsKey(name) || bySan.containsKey(name);
     }
 
     void remove(String name) {

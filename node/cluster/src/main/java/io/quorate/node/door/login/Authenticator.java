@@ -91,7 +91,10 @@ public final class Authenticator {
     private Identity byCertificate(ClientCertificate certificate) {
         return certificate
                 .loginTo(cluster, security.state(), commonNames)
-                .map(login -> login.unlessEnded(security))
+                .map(login -> certificate.predatesDeletion(login.user(), security.state())
+                        ? Stranger.rejected(
+                                login.user(), "the certificate is older than the deletion of its user; issue a new one")
+                        : login.unlessEnded(security))
                 .orElseGet(() -> Stranger.rejected("", certificate.whyNobody(cluster, security.state(), commonNames)));
     }
 

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.cluster.security.ForeignName;
 import io.quorate.node.cluster.security.User;
+import io.quorate.wire.tls.CertificateAuthority;
 import io.quorate.wire.tls.Identities;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -23,10 +24,12 @@ import javax.net.ssl.SSLSession;
  *
  * @param sans subject alternative names with their type, such as {@code dns:shop.example}; printable, without spaces
  * @param subject the distinguished name, as {@link ForeignName} spells it; empty if it must identify nobody
+ * @param issuedMillis in ms since 1970; see {@link CertificateAuthority#issuedAt}
  * @param expiresMillis in ms since 1970
  * @param serial in hexadecimal, as {@code openssl x509 -serial} prints it
  */
-public record ClientCertificate(List<String> sans, String subject, long expiresMillis, String serial) {
+public record ClientCertificate(
+        List<String> sans, String subject, long issuedMillis, long expiresMillis, String serial) {
     private static final String URN = "uri:urn:quorate:";
     private static final Pattern PRINTABLE = Pattern.compile("[!-~]+");
 
@@ -75,6 +78,7 @@ public record ClientCertificate(List<String> sans, String subject, long expiresM
         return new ClientCertificate(
                 sans.orElse(List.of()),
                 sans.isPresent() && subject.getBytes(UTF_8).length <= MAX_SUBJECT_BYTES ? subject : "",
+                CertificateAuthority.issuedAt(leaf).toEpochMilli(),
                 leaf.getNotAfter().toInstant().toEpochMilli(),
                 serial.substring(0, Math.min(serial.length(), MAX_SERIAL_DIGITS)));
     }
@@ -120,6 +124,14 @@ public record ClientCertificate(List<String> sans, String subject, long expiresM
         return hasUrn() || !hasRegisteredName(state)
                 ? nameOfUser(cluster, commonNames).flatMap(state::user).map(user -> login(user, ""))
                 : byRegisteredName(state);
+    }
+
+    /** Whether the certificate may belong to a deleted user, whose name or SAN has been given to this one. */
+    boolean predatesDeletion(String user, AccessState state) {
+        Stream<String> registered = hasUrn() ? Stream.empty() : sans.stream().map(User::normalSan);
+        return Stream.concat(Stream.of(user), registered)
+                .map(state.deletions()::get)
+                .anyMatch(deleted -> deleted != null && issuedMillis <= deleted);
     }
 
     /** Says why {@link #loginTo} is empty, for the audit log. */

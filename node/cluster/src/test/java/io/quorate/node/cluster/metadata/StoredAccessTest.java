@@ -10,6 +10,7 @@ import static io.quorate.node.cluster.security.AccessChanges.remove;
 import static io.quorate.node.cluster.security.AccessChanges.token;
 import static io.quorate.node.cluster.security.AccessChanges.user;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -27,6 +28,7 @@ import io.quorate.node.cluster.security.Password;
 import io.quorate.node.cluster.security.Scram;
 import io.quorate.node.cluster.security.Token;
 import io.quorate.node.cluster.security.User;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.group.UnreadableLogException;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
@@ -41,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -141,6 +144,47 @@ class StoredAccessTest {
         assertEquals(state.image(), new AccessState(AccessCodec.decode(AccessCodec.encode(state.image()))).image());
     }
 
+    @Test
+    @DisplayName("keep the bytes of feature level 5: the time of a deletion, by the user's name and SANs")
+    void deletions() {
+        AccessChange delete = new AccessChange.DeleteUser("ada", 9);
+        AccessChange step = new AccessChange.PutDeletion("ada", 9);
+        String ofName = "07" + "0a03616461" + "1009";
+        String stored = "080210011801" + "3200" // revision 2, last user 1, mode off, no rules
+                + "9203" + ofName + "9203" + "09" + "0a05646e733a61" + "1009";
+        AccessState state = new AccessState();
+
+        state.apply(administrator("ada", "dns:a"));
+        state.apply(delete);
+
+        assertEquals("3203616461" + "e80309", hex(AccessCodec.encode(delete).toByteArray()));
+        assertEquals("a203" + ofName, hex(AccessCodec.encode(step).toByteArray()));
+        assertEquals(stored, hex(AccessCodec.encode(state.image()).toByteArray()));
+        assertEquals(state.image(), new AccessState(AccessCodec.decode(AccessCodec.encode(state.image()))).image());
+        assertEquals(Feature.DELETED_USERS, delete.feature());
+        assertEquals(Feature.DELETED_USERS, new AccessChange.Copied("old", COPIED.history(), List.of(step)).feature());
+    }
+
+    @Test
+    @DisplayName("forget the oldest deletions, take any new name for one of them, and leave the existing users alone")
+    void manyDeletions() {
+        AccessState state = new AccessState();
+        Stream.of(user("stays"), user("back"), new AccessChange.DeleteUser("back", 1), user("back"))
+                .forEach(state::apply);
+        for (int time = 2; time <= AccessLimits.MAX_DELETIONS + 1; time++) {
+            state.apply(user("user" + time));
+            state.apply(new AccessChange.DeleteUser("user" + time, time));
+        }
+        assertFalse(state.deletions().containsKey("user2"));
+
+        state.apply(user("user2"));
+
+        assertEquals(AccessLimits.MAX_DELETIONS, state.deletions().size());
+        assertEquals(3, state.deletions().get("user2"));
+        assertEquals(1, state.deletions().get("back"));
+        assertFalse(state.deletions().containsKey("stays"));
+    }
+
     private static String hex(byte[] bytes) {
         return HexFormat.of().formatHex(bytes);
     }
@@ -197,6 +241,8 @@ class StoredAccessTest {
                 COPIED.steps().get(0),
                 add("allow ada WRITE TRANSACTION t", "deny ada ALTER_CONFIGS CLUSTER"),
                 new AccessChange.DeleteUser("ada"),
+                new AccessChange.DeleteUser("ada", 9),
+                new AccessChange.PutDeletion("dns:a", 9),
                 new AccessChange.RevokeToken("t"),
                 new AccessChange.Once("k", new AccessChange.CreateToken(BOUND)),
                 remove("allow ada ALL CLUSTER"),

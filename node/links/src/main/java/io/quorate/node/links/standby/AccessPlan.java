@@ -139,7 +139,22 @@ final class AccessPlan {
                 alter(own, edit(own, wanted, List.of()));
             }
         }
+        putDeletions();
         users.values().forEach(wanted -> put(narrowed(wanted)));
+    }
+
+    /** The source may have deleted a user and added it again since the last plan. */
+    private void putDeletions() {
+        Set<String> inUse =
+                new TreeSet<>(users.values().stream().flatMap(User::names).toList());
+        source.deletions().forEach((name, millis) -> {
+            // A full table would forget an old deletion again, unless its name is in use.
+            long covered = inUse.contains(name) ? 0 : here.deletions().getOrDefault(AccessState.FORGOTTEN, 0L);
+            if (follows(here.ownerOf(name))
+                    && millis > Math.max(covered, here.deletions().getOrDefault(name, 0L))) {
+                take(new AccessChange.PutDeletion(name, millis), "refuse the earlier certificates of \"" + name + "\"");
+            }
+        });
     }
 
     private void grant() {

@@ -243,6 +243,20 @@ class AccessPlanTest {
     }
 
     @Test
+    @DisplayName("copies the deletion of a user that is back already, unless the name is a local administrator's")
+    void deletions() {
+        given(here, administrator("root"));
+        given(source, administrator("ada", "dns:a"), administrator("root"));
+        follow();
+
+        given(source, new AccessChange.DeleteUser("ada", 3), new AccessChange.DeleteUser("root", 3));
+        given(source, administrator("ada", "dns:a"));
+
+        assertEquals(List.of(), follow());
+        assertEquals(Map.of("ada", 3L, "dns:a", 3L), here.deletions());
+    }
+
+    @Test
     @DisplayName("deletes the last administrator of a closed cluster only after the next has come")
     void lastAdministrator() {
         given(source, administrator("ada"));

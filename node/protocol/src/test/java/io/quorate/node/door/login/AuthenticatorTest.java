@@ -4,6 +4,7 @@ package io.quorate.node.door.login;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @DisplayName("The check of credentials")
 class AuthenticatorTest {
+    private static final long ISSUED_MILLIS = 5_000;
     private static final String PASSWORD = "pässword: with a colon";
     private static final String HOME = "192.0.2.1";
     private static final String SLOWED = "too many wrong passwords";
@@ -263,6 +265,28 @@ class AuthenticatorTest {
         assertEquals("the user was deleted", outcome(login));
     }
 
+    @ParameterizedTest
+    @CsvSource({"-1, ann", "1, the certificate is older than the deletion of its user; issue a new one"})
+    @DisplayName("takes a certificate for a new user with an old name only if it was issued after the deletion")
+    void certificateOfDeletedUser(long deletedAfterMillis, String expected) {
+        security.apply(new AccessChange.DeleteUser("ann", ISSUED_MILLIS + deletedAfterMillis));
+        createUser("ann");
+
+        for (String san : List.of("dns:ann.example", "uri:urn:quorate:ours:user:ann")) {
+            assertEquals(expected, outcome(identify(new Metadata(), certified(san))));
+        }
+    }
+
+    @Test
+    @DisplayName("refuses the certificate of a deleted user whose SAN has been given to another one")
+    void sanOfDeletedUser() {
+        security.apply(new AccessChange.DeleteUser("ann", ISSUED_MILLIS + 1));
+        security.apply(new AccessChange.CreateUser("heir", false, Optional.empty(), List.of("dns:ann.example")));
+
+        assertTrue(
+                outcome(identify(new Metadata(), certified("dns:ANN.example"))).contains("older than the deletion"));
+    }
+
     @Test
     @DisplayName("believes the origin of a request only if its own process vouches for it")
     void trustedOrigin() {
@@ -304,7 +328,10 @@ class AuthenticatorTest {
 
     private static Origin issuedTo(String subject, String... sans) {
         return new Origin(
-                HOME, 1, true, Optional.of(new ClientCertificate(List.of(sans), subject, Long.MAX_VALUE, "0A")));
+                HOME,
+                1,
+                true,
+                Optional.of(new ClientCertificate(List.of(sans), subject, ISSUED_MILLIS, Long.MAX_VALUE, "0A")));
     }
 
     private static Metadata basic(String user, String password) {

@@ -44,6 +44,7 @@ public final class TrustedOrigin {
         StringBuilder text =
                 new StringBuilder(secret + " " + origin.address() + " " + origin.port() + " " + origin.encrypted());
         origin.certificate().ifPresent(certificate -> {
+            text.append(' ').append(certificate.issuedMillis());
             text.append(' ').append(certificate.expiresMillis()).append(' ').append(certificate.serial());
             text.append(' ').append(URLEncoder.encode(certificate.subject(), UTF_8));
             certificate.sans().forEach(san -> text.append(' ').append(san));
@@ -75,10 +76,11 @@ public final class TrustedOrigin {
     private static Origin parse(List<String> fields) {
         Optional<ClientCertificate> certificate = fields.size() > 4
                 ? Optional.of(new ClientCertificate(
-                        fields.subList(7, fields.size()),
-                        URLDecoder.decode(fields.get(6), UTF_8),
+                        fields.subList(8, fields.size()),
+                        URLDecoder.decode(fields.get(7), UTF_8),
                         Long.parseLong(fields.get(4)),
-                        fields.get(5)))
+                        Long.parseLong(fields.get(5)),
+                        fields.get(6)))
                 : Optional.empty();
         return new Origin(
                 fields.get(1), Integer.parseInt(fields.get(2)), Boolean.parseBoolean(fields.get(3)), certificate);

@@ -226,7 +226,9 @@ public final class SecurityGrpcService extends SecurityServiceGrpc.SecurityServi
     @Override
     public void deleteUser(DeleteUserRequest request, StreamObserver<DeleteUserResponse> client) {
         Answers.serve(client, grant -> {
-            AccessChange delete = new AccessChange.DeleteUser(SecurityArguments.user(request.getUser()));
+            // A theft cannot wait for the end of an upgrade, so the user is deleted without the time then.
+            long now = security().has(Feature.DELETED_USERS) ? security().timeMillis() : 0;
+            AccessChange delete = new AccessChange.DeleteUser(SecurityArguments.user(request.getUser()), now);
             change(request, client, delete, users -> DeleteUserResponse.newBuilder()
                     .setDeleted(users > 0)
                     .build());

@@ -369,7 +369,7 @@ class GuardedStreamsTest {
 
     private Metadata as(String user) {
         ClientCertificate certificate = new ClientCertificate(
-                List.of("uri:" + Identities.user(FakeSecurity.CLUSTER, user)), "", EXPIRES_MILLIS, "0A");
+                List.of("uri:" + Identities.user(FakeSecurity.CLUSTER, user)), "", 0, EXPIRES_MILLIS, "0A");
         Metadata headers = new Metadata();
         port.guard.trustedOrigin().vouch(headers, new Origin("192.0.2.1", 1, true, Optional.of(certificate)));
         return headers;
