@@ -10,9 +10,10 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Looks up the latest values of keys in one compacted topic. Thread-safe, and needs no closing.
  *
- * <p>A key is looked up in the partition that a {@link Producer} chooses for it today. If the topic has got more
- * partitions since the key was written, or its writer chose the partition, name that partition. A linearizable
- * look-up by the key alone also confirms the number of partitions, so it fails while the registry has no leader.
+ * <p>A key may be in any partition, because the topic may have grown, and writers hash keys in different ways. So a
+ * look-up asks all partitions, and the write with the latest append time decides. It fails if one of them does not answer.
+ * A linearizable one also confirms the number of partitions, so it fails while the registry has no leader. To ask only one
+ * partition, name it.
  *
  * <p>With a {@link PartitionWriter} this gives compare-and-set:
  *
@@ -38,14 +39,14 @@ public interface Values {
         }
 
         /**
-         * When the key was deleted in this partition, by the append time of its tombstone. Empty if it has a value, or if
+         * When the key was deleted, by the append time of its tombstone. Empty if it has a value, or if
          * compaction has removed that tombstone.
          */
         default Optional<Instant> deletedAt() {
             return Optional.empty();
         }
 
-        /** The partition that was asked. */
+        /** The partition that was named, or else that of the value. Without a value, the one that a producer chooses. */
         int partition();
 
         /**

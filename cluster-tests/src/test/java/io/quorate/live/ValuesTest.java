@@ -144,7 +144,8 @@ class ValuesTest {
     }
 
     @Test
-    @DisplayName("is looked for in its new partition once the topic has grown, and in the old one on request")
+    @DisplayName(
+            "is found in its old partition once the topic has grown, until the new one has a later value or tombstone")
     void grown() {
         byte[] key = IntStream.range(0, 100)
                 .mapToObj(ValuesTest::bytes)
@@ -162,10 +163,16 @@ class ValuesTest {
             assertFalse(moved.hasRecord());
             assertEquals(List.of(0), moved.getEarlierPartitionsList());
         }
+        assertEquals(Optional.of("before"), textOf(values.get(key)));
+        assertEquals(0, values.get(key).partition());
         write("growing", LogRecord.of(key, bytes("after")));
 
         assertEquals(Optional.of("after"), textOf(values.get(key)));
         assertEquals(Optional.of("before"), textOf(values.get(0, key)));
+
+        write("growing", LogRecord.tombstone(key));
+        assertEquals(Optional.empty(), textOf(values.get(key)));
+        assertEquals(1, values.get(key).partition());
     }
 
     private static GetValueResponse askAt(TestNode node, String topic, byte[] key) {

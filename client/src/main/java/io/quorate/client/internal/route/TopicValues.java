@@ -15,13 +15,14 @@ import io.quorate.v1.ReadRecord;
 import io.quorate.wire.Partitioner;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Asks the partitions of a topic for the values of keys. It chooses a key's partition itself, so that the request goes
+ * Asks the partitions of a topic for the values of keys. It chooses the partitions itself, so that each request goes
  * straight to a replica. Each answer tells whether the topic has grown. Any thread.
  */
 public final class TopicValues implements Values {
@@ -34,6 +35,14 @@ public final class TopicValues implements Values {
             Optional<Duration> staleness,
             boolean isHeldBack)
             implements Latest {}
+
+    /** Bounds the memory for the values of one look-up. */
+    private static final int AT_ONCE = 8;
+
+    /** The last one decides. At the same time, a value beats a tombstone, and the lower partition the higher, as over HTTP. */
+    private static final Comparator<Latest> BY_WRITE = Comparator.comparingLong(TopicValues::writtenMillis)
+            .thenComparing(answer -> answer.record().isPresent())
+            .thenComparingInt(answer -> -answer.partition());
 
     private final Cluster cluster;
     private final TopicInfo topic;
@@ -63,7 +72,9 @@ public final class TopicValues implements Values {
     @Override
     public CompletableFuture<Latest> getAsync(byte[] key) {
         checkOpen.run();
-        return askByKey(key.clone());
+        ByteString bytes = ByteString.copyFrom(key);
+        // First, because this answer also confirms the number of partitions.
+        return askByKey(bytes.toByteArray()).thenCompose(usual -> askOthers(usual, usual, 0, bytes));
     }
 
     @Override
@@ -77,6 +88,43 @@ public final class TopicValues implements Values {
                 .thenCompose(value -> value.partition() == Partitioner.partition(key, partitions.get())
                         ? CompletableFuture.completedFuture(value)
                         : askByKey(key));
+    }
+
+    /** @param soFar the result of the usual partition and those below {@code from} */
+    private CompletableFuture<Latest> askOthers(Latest usual, Latest soFar, int from, ByteString key) {
+        int until = Math.min(partitions.get(), from + AT_ONCE);
+        if (from >= until) {
+            return CompletableFuture.completedFuture(soFar);
+        }
+        CompletableFuture<Latest> merged = CompletableFuture.completedFuture(soFar);
+        for (int partition = from; partition < until; partition++) {
+            if (partition != usual.partition()) {
+                merged = merged.thenCombine(ask(partition, false, key), (one, other) -> merge(usual, one, other));
+            }
+        }
+        return merged.thenCompose(result -> askOthers(usual, result, until, key));
+    }
+
+    /** A key without a value gets the place of the usual partition, where its next value belongs. */
+    private static Latest merge(Latest usual, Latest one, Latest other) {
+        Latest newest = BY_WRITE.compare(one, other) > 0 ? one : other;
+        Latest place = newest.record().isPresent() ? newest : usual;
+        return new Answer(
+                newest.record(),
+                newest.deletedAt(),
+                place.partition(),
+                place.nextOffset(),
+                usual.earlierPartitions(),
+                one.staleness().flatMap(first -> other.staleness()
+                        .map(second -> first.compareTo(second) > 0 ? first : second)),
+                one.isHeldBack() || other.isHeldBack());
+    }
+
+    private static long writtenMillis(Latest answer) {
+        return answer.record()
+                .map(ReceivedRecord::appendTimeMillis)
+                .or(() -> answer.deletedAt().map(Instant::toEpochMilli))
+                .orElse(Long.MIN_VALUE);
     }
 
     private CompletableFuture<Latest> ask(int partition, boolean isByKey, ByteString key) {
