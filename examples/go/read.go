@@ -20,7 +20,8 @@ const longestSilence = 6 * time.Second
 
 // follow gives each record to handle, once and in order, until an error that another attempt cannot cure.
 func follow(ctx context.Context, c *cluster, request *pb.ReadRequest, handle func(*pb.ReadRecord) error) error {
-	request.Follow, request.Plain = true, true
+	committed := true
+	request.Follow, request.Plain, request.Committed = true, true, &committed
 	request.Consistency = pb.Consistency_CONSISTENCY_LINEARIZABLE_ANY_REPLICA
 	// With this header, a node without a replica passes the read on.
 	ctx = metadata.AppendToOutgoingContext(ctx, "quorate-forward", "always")

@@ -8,7 +8,8 @@ import { Cluster } from './cluster.js';
 const SILENCE_MS = 6000;
 
 async function* follow(cluster, start) {
-  const request = { ...start, follow: true, plain: true, consistency: 'CONSISTENCY_LINEARIZABLE_ANY_REPLICA' };
+  const request = { ...start, follow: true, plain: true, committed: true };
+  request.consistency = 'CONSISTENCY_LINEARIZABLE_ANY_REPLICA';
   const headers = new grpc.Metadata();
   headers.set('quorate-forward', 'always'); // A node without a replica passes the read on.
   for (;;) {

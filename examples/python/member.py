@@ -29,8 +29,9 @@ def on_record(assigned, record):
 
 
 def on_gap(assigned, reason, next_offset):
-    """Records before next_offset cannot be read. Raise an exception here if no record may be missed."""
-    print(json.dumps({"partition": assigned.partition, "gap": reason, "nextOffset": next_offset}), flush=True)
+    """Records before next_offset cannot be read. If this function returns, the member skips them."""
+    raise RuntimeError(f"{reason}: records before offset {next_offset} of {assigned.topic}/{assigned.partition} cannot be read;"
+                       " to skip them, reset the group to that offset, or let on_gap return")
 
 
 def is_lost(record):

@@ -14,7 +14,7 @@ SILENCE_SECONDS = 6
 
 
 async def follow(cluster, start):
-    request = ReadRequest(**start, follow=True, plain=True, consistency="CONSISTENCY_LINEARIZABLE_ANY_REPLICA")
+    request = ReadRequest(**start, follow=True, plain=True, committed=True, consistency="CONSISTENCY_LINEARIZABLE_ANY_REPLICA")
     while True:
         node = cluster.nodes[0]
         # With this header, a node without a replica passes the read on.

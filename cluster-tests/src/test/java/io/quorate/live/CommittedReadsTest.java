@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.quorate.cli.Main;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.output.Terminal;
@@ -38,9 +40,14 @@ import io.quorate.client.flow.RecordPublisher;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import io.quorate.testkit.TestNode;
+import io.quorate.v1.FindOffsetRequest;
+import io.quorate.v1.GetTailRequest;
 import io.quorate.v1.LogServiceGrpc;
+import io.quorate.v1.ReadRecord;
 import io.quorate.v1.ReadRequest;
 import io.quorate.v1.ReadResponse;
+import io.quorate.v1.SearchRequest;
+import io.quorate.v1.SearchServiceGrpc;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,6 +69,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -213,26 +221,97 @@ class CommittedReadsTest {
     }
 
     @Test
-    @DisplayName("a reader that opts out gets all records, and so does a released program, which meets no hole")
+    @DisplayName("a reader that opts out gets all records, also over gRPC, where it meets no hole")
     void uncommitted() {
         assertEquals(WHOLE_LOG, read(OPEN, ReaderConfig.fromStart().with(ReadConsistency.READ_UNCOMMITTED)));
         assertEquals(9, client.admin().tail(OPEN, 0).highWatermark());
 
-        ManagedChannel channel = NodeChannel.to(cluster.leader(OPEN, 0).address());
-        List<ReadResponse> responses = new ArrayList<>();
-        try {
-            LogServiceGrpc.newBlockingStub(channel)
-                    .read(ReadRequest.newBuilder().setTopic(OPEN).build())
-                    .forEachRemaining(responses::add);
-        } finally {
-            channel.shutdownNow();
-        }
+        List<ReadResponse> responses = overGrpc(ReadRequest.newBuilder().setCommitted(false));
         List<Long> starts = responses.stream()
                 .flatMap(response -> response.getBatchesList().stream())
                 .map(batch -> batch.getBaseOffset())
                 .toList();
         assertTrue(starts.containsAll(List.of(0L, 1L, 3L, 5L, 7L, 8L)), starts::toString);
         assertTrue(responses.stream().noneMatch(each -> each.getMayHaveHoles() || each.hasStableOffset()));
+    }
+
+    @Test
+    @DisplayName(
+            "gRPC has only the committed records by default, in a read, a search, the tail and the offset of a time")
+    void grpcDefault() {
+        assertEquals(
+                "abc",
+                textOf(overGrpc(ReadRequest.newBuilder().setPlain(true)).stream()
+                        .flatMap(response -> response.getRecordsList().stream())
+                        .map(ReadRecord::getValue)));
+        assertEquals(
+                "abc",
+                textOf(atLeader(channel -> SearchServiceGrpc.newBlockingStub(channel)
+                                .search(SearchRequest.newBuilder()
+                                        .setTopic(OPEN)
+                                        .build()))
+                        .getRecordsList()
+                        .stream()
+                        .map(found -> found.getValue())));
+        assertEquals(
+                STABLE,
+                atLeader(channel -> LogServiceGrpc.newBlockingStub(channel)
+                                .getTail(GetTailRequest.newBuilder()
+                                        .setTopic(OPEN)
+                                        .build()))
+                        .getStableOffset());
+        FindOffsetRequest tomorrow = FindOffsetRequest.newBuilder()
+                .setTopic(OPEN)
+                .setAppendTimeMs(Instant.now().plus(Duration.ofDays(1)).toEpochMilli())
+                .build();
+        assertEquals(
+                STABLE,
+                atLeader(channel -> LogServiceGrpc.newBlockingStub(channel).findOffset(tomorrow))
+                        .getOffset());
+    }
+
+    @Test
+    @DisplayName("a gRPC client that cannot pass holes is refused at the aborted records, and is told the cure")
+    void grpcWithoutHoles() {
+        StatusRuntimeException refusal =
+                assertThrows(StatusRuntimeException.class, () -> overGrpc(ReadRequest.newBuilder()));
+
+        assertTrue(refusal.getMessage().contains("set accepts_holes or plain"), refusal::getMessage);
+    }
+
+    @Test
+    @DisplayName("a gRPC read of a range is refused instead of ending early, unless it asks for committed records")
+    void grpcRange() {
+        ReadRequest.Builder hidden =
+                ReadRequest.newBuilder().setPlain(true).setOffset(8).setUntilOffset(9);
+
+        StatusRuntimeException refusal = assertThrows(StatusRuntimeException.class, () -> overGrpc(hidden));
+
+        assertTrue(refusal.getMessage().contains("an open transaction hides"), refusal::getMessage);
+        assertEquals(STABLE, overGrpc(hidden.setCommitted(true)).getLast().getStableOffset());
+    }
+
+    private static String textOf(Stream<ByteString> values) {
+        return values.map(ByteString::toStringUtf8).collect(Collectors.joining());
+    }
+
+    private List<ReadResponse> overGrpc(ReadRequest.Builder request) {
+        return atLeader(channel -> {
+            List<ReadResponse> responses = new ArrayList<>();
+            LogServiceGrpc.newBlockingStub(channel)
+                    .read(request.setTopic(OPEN).build())
+                    .forEachRemaining(responses::add);
+            return responses;
+        });
+    }
+
+    private <T> T atLeader(Function<ManagedChannel, T> call) {
+        ManagedChannel channel = NodeChannel.to(cluster.leader(OPEN, 0).address());
+        try {
+            return call.apply(channel);
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     @Test
@@ -395,8 +474,8 @@ class CommittedReadsTest {
     }
 
     @Test
-    @DisplayName("a strict handler does not take a commit behind aborted records for a restored store")
-    void strictHandler() throws Exception {
+    @DisplayName("an idempotent handler does not take a commit behind aborted records for a restored store")
+    void idempotentHandler() throws Exception {
         StringBuilder applied = new StringBuilder();
         CheckpointStore<StringBuilder> store = new CheckpointStore<>() {
             private Optional<Checkpoint> stored = Optional.empty();
@@ -422,8 +501,7 @@ class CommittedReadsTest {
                 }
                 writer.open("x").end(false);
                 IdempotentHandler<StringBuilder> handler = new IdempotentHandler<>(
-                                store, (text, record) -> text.append(new String(record.value(), UTF_8)))
-                        .strict();
+                        store, (text, record) -> text.append(new String(record.value(), UTF_8)));
                 try (GroupConsumer member = client.consumer("strict", "strict", ConsumerConfig.DEFAULT)) {
                     while (!member.isCaughtUp()) {
                         handler.handle(member.poll(POLL));

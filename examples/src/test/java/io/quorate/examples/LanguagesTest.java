@@ -4,13 +4,17 @@ package io.quorate.examples;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
+import io.quorate.client.LogRecord;
+import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
 import io.quorate.testkit.WithQuorate;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -120,6 +124,28 @@ class LanguagesTest {
         try (Program reader = language.start("read", follower, log.topic(), group + ":0")) {
             assertEquals(1, reader.finish());
             assertTrue(reader.errors().contains("TOPIC_RECREATED"), reader.errors());
+        }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("leave out the records of an aborted transaction:")
+    void aborted(Language language) throws Exception {
+        language.prepare();
+        WatchedLog log = new WatchedLog(cluster, "aborted-" + language);
+        try (TransactionalProducer teller = cluster.client().transactionalProducer(log.topic())) {
+            assertThrows(
+                    CancellationException.class,
+                    () -> teller.transact(tx -> {
+                        tx.send(log.topic(), LogRecord.of("aborted".getBytes(UTF_8)))
+                                .join();
+                        throw new CancellationException();
+                    }));
+            teller.transact(tx -> tx.send(log.topic(), LogRecord.of("committed".getBytes(UTF_8))));
+        }
+
+        try (Program reader = language.start("read", log.leaderFirst(), log.topic())) {
+            assertEquals(List.of("committed"), fields(reader.nextLines(1), "value"));
         }
     }
 

@@ -137,7 +137,7 @@ class PythonMemberTest {
     }
 
     @Test
-    @DisplayName("begins at the first kept record, commits up to a record that fails, and reports trimmed records")
+    @DisplayName("begins at the first kept record, commits up to a record that fails, and stops at trimmed records")
     void failureAndGap() throws Exception {
         String name = "failing";
         cluster.createTopic(name, 1);
@@ -153,14 +153,14 @@ class PythonMemberTest {
                 2, client.groups().offsets(name).get(0).commit().orElseThrow().offset());
 
         client.admin().trim(name, 0, 4);
+        assertStopsAtGap(name, "TRIMMED", 4);
         try (Program python = start(name)) {
-            assertEquals(List.of("{\"partition\": 0, \"gap\": \"TRIMMED\", \"nextOffset\": 4}"), python.nextLines(1));
             assertEquals(List.of("last"), values(python, 1));
         }
     }
 
     @Test
-    @DisplayName("reports a lost record as a gap, and processes its dead letter and a value with its header")
+    @DisplayName("stops at a lost record, and after a reset processes its dead letter and a value with its header")
     void lossAndItsLetter() throws Exception {
         String name = "lost";
         cluster.createTopic(name, 1);
@@ -173,12 +173,21 @@ class PythonMemberTest {
                     .join();
         }
 
+        assertStopsAtGap(name, "LOST", 1);
         try (Program python = start(name)) {
-            assertEquals(List.of("{\"partition\": 0, \"gap\": \"LOST\", \"nextOffset\": 1}"), python.nextLines(1));
             for (JsonObject record : List.of(next(python), next(python))) {
                 assertTrue(record.has("value"), record::toString);
             }
         }
+    }
+
+    /** Also follows the member's advice, and resets the group. */
+    private void assertStopsAtGap(String name, String reason, long nextOffset) throws Exception {
+        try (Program python = start(name)) {
+            assertEquals(1, python.finish());
+            assertTrue(python.errors().contains(reason + ": records before offset " + nextOffset), python.errors());
+        }
+        client.groups().reset(name, List.of(OffsetReset.of(name, 0, Position.offset(nextOffset))));
     }
 
     private Program start(String name) throws Exception {

@@ -97,6 +97,7 @@ final class DiscardingSource implements Source {
                 .setPartition(partition)
                 .setOffset(nextOffset)
                 .setFollow(follows)
+                .setCommitted(false)
                 .setMaxBatchVersion(BatchHeader.VERSION_2)
                 .build();
         for (NodeInfo node : client.admin().describeCluster().nodes()) {

@@ -60,6 +60,11 @@ public final class PartitionRead {
             return Optional.empty();
         }
 
+        /** Empty if the client may go on with these marks. A refusal ends the read. */
+        default Optional<Refusal> whyRefused(Marks marks) {
+            return Optional.empty();
+        }
+
         /** Empty if the client takes these batches as they are stored. */
         default Optional<Decoder> decoderFor(List<StoredBatch> batches) {
             return Optional.empty();
@@ -173,6 +178,7 @@ public final class PartitionRead {
     }
 
     public void sendMarks(Marks marks) {
+        outlet.whyRefused(marks).ifPresent(this::refuse);
         if (!ended) {
             lastSent = marks;
             outlet.onMarks(marks, nextOffset);

@@ -173,7 +173,8 @@ final class Translator {
 
     private void call(Exchange exchange, Route route, Message.Builder message, Optional<Decoding> decoding) {
         route.sessionToken().ifPresent(field -> addSessionHeader(exchange, field, message));
-        // gRPC has the other default, because its released clients cannot pass holes.
+        // Set explicitly, because a node of an earlier release has the other default, and the call may be forwarded to
+        // it.
         FieldDescriptor committed = message.getDescriptorForType().findFieldByName("committed");
         if (committed != null && !message.hasField(committed)) {
             message.setField(committed, true);

@@ -68,6 +68,8 @@ public final class KeyedAppend implements ResumingRead.Sink {
                 .setGroupId(request.getGroupId())
                 .setOffset(offset)
                 .setUntilOffset(offset + unseenRecords)
+                // An open transaction must not hide the records.
+                .setCommitted(false)
                 .build();
         this.read = new ResumingRead(exchange, calls, memory, original, this);
     }

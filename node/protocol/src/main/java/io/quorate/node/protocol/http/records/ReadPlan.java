@@ -127,8 +127,9 @@ final class ReadPlan {
 
     /** Refuses the holes of compaction, which may empty a page after its cursor was promised. */
     private void beginPage(Range range, NodeCalls calls, Runnable done) {
-        // Without `committed`, aborted records are no holes.
+        // Aborted records must not count as holes here.
         GetTailRequest tail = GetTailRequest.newBuilder()
+                .setCommitted(false)
                 .setTopic(request.getTopic())
                 .setPartition(range.partition)
                 .setConsistency(levelWithoutSession())

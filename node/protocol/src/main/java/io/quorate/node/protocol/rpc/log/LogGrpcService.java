@@ -196,7 +196,7 @@ public final class LogGrpcService implements BindableService, LogServiceGrpc.Asy
                     session,
                     request.hasMaxStalenessMs(),
                     request.getMaxStalenessMs(),
-                    request.getCommitted());
+                    ReadRequests.committed(request.hasCommitted(), request.getCommitted()));
             whenKnown(
                     partition,
                     session,
@@ -223,7 +223,7 @@ public final class LogGrpcService implements BindableService, LogServiceGrpc.Asy
                     session,
                     request.hasMaxStalenessMs(),
                     request.getMaxStalenessMs(),
-                    request.getCommitted());
+                    ReadRequests.committed(request.hasCommitted(), request.getCommitted()));
             whenKnown(
                     partition,
                     session,

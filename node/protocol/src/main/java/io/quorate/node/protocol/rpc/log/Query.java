@@ -53,7 +53,7 @@ record Query(
     }
 
     boolean committed() {
-        return request.getCommitted();
+        return ReadRequests.committed(request.hasCommitted(), request.getCommitted());
     }
 
     boolean backwards() {

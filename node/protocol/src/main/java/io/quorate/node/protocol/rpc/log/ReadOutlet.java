@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * and calls {@link #cancel} at the end. Event loop only.
  */
 abstract class ReadOutlet implements PartitionRead.Outlet {
+    private static final long PENDING_RETRY_MILLIS = 100;
+
     final LogContext context;
 
     /** Null until the door has returned it. The door may call this outlet earlier. */
@@ -37,6 +39,9 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     private boolean takesVersion2;
     private boolean acceptsHoles;
     private boolean committed;
+
+    /** The end that a client has named which may not know of transactions; otherwise 0. */
+    private long expectedEnd;
 
     /** Whether a slice has had holes that its marks may not tell of: a trim forgets the aborts below it. */
     private boolean hadTrimmedHoles;
@@ -59,8 +64,11 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
     final void open(ReadRequest request, UnreadBudget.Account unread) {
         plain = request.getPlain();
         takesVersion2 = Integer.toUnsignedLong(request.getMaxBatchVersion()) >= BatchHeader.VERSION_2;
-        committed = request.getCommitted();
-        acceptsHoles = plain || committed || request.getAcceptsHoles();
+        committed = ReadRequests.committed(request.hasCommitted(), request.getCommitted());
+        // A client that leaves `committed` out may be older than transactions, and would miscount offsets behind a
+        // hole.
+        acceptsHoles = plain || request.getCommitted() || request.getAcceptsHoles();
+        expectedEnd = request.hasCommitted() || request.getFollow() ? 0 : request.getUntilOffset();
         try {
             deletes = new MissedDeletes(ReadRequests.sweptOffsetOf(request));
             session = CallSession.ofRead(
@@ -82,10 +90,11 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
 
     @Override
     public final Optional<Refusal> whyRefused(Slice slice, long fromOffset) {
-        if (!acceptsHoles && slice.marks().mayHaveHoles() && hasHole(slice, fromOffset)) {
+        if (!acceptsHoles && ReadRequests.mayHaveHoles(slice.marks(), committed) && hasHole(slice, fromOffset)) {
             return Optional.of(Refusal.of(
                             Refusal.Reason.INVALID_ARGUMENT,
-                            "the topic is compacted or was copied by a link, so some offsets between " + fromOffset
+                            "the topic is compacted, has aborted transactions or was copied by a link, so some offsets between "
+                                    + fromOffset
                                     + " and "
                                     + Math.max(slice.nextOffset(), slice.marks().floor())
                                     + " have no record, and this client cannot pass such holes;"
@@ -96,7 +105,25 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         hadTrimmedHoles |= committed && slice.marks().lowWatermark() > fromOffset && hasHole(slice, fromOffset);
         sliceEnd = slice.nextOffset();
         holeGeneration = committed && slice.marks().hasAborted() ? slice.lastGeneration() : 0;
-        return deletes.check(fromOffset, slice.marks());
+        return whyRefused(slice.marks()).or(() -> deletes.check(fromOffset, slice.marks()));
+    }
+
+    /**
+     * Such a client would take a short answer for the whole range. So would a node of an earlier release that compares the
+     * records of an Idempotency-Key: it would call the key reused.
+     */
+    @Override
+    public final Optional<Refusal> whyRefused(Marks marks) {
+        OptionalLong stable = ReadRequests.stableOffset(marks, committed);
+        if (stable.isEmpty() || stable.getAsLong() >= expectedEnd) {
+            return Optional.empty();
+        }
+        return Optional.of(Refusal.of(
+                        Refusal.Reason.TRANSACTION_PENDING,
+                        "an open transaction hides the records from offset " + stable.getAsLong()
+                                + " on, but until_offset is " + expectedEnd
+                                + "; try again, or set committed to true to get those before it")
+                .retryAfter(PENDING_RETRY_MILLIS));
     }
 
     /** A hole anywhere in a batch counts, because such a client takes the whole batch for damaged. */

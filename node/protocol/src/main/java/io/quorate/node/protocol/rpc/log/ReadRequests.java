@@ -29,6 +29,11 @@ final class ReadRequests {
         return new Freshness(consistency, session.token(), Requests.number("max_staleness_ms", boundMillis), committed);
     }
 
+    /** The meaning of the field {@code committed} in every request: only an explicit false shows aborted records. */
+    static boolean committed(boolean isSet, boolean value) {
+        return !isSet || value;
+    }
+
     /** The {@code stable_offset} of a response. */
     static OptionalLong stableOffset(Marks marks, boolean committed) {
         long end = marks.endOffset(committed);
@@ -101,7 +106,7 @@ final class ReadRequests {
                 session,
                 request.hasMaxStalenessMs(),
                 request.getMaxStalenessMs(),
-                request.getCommitted());
+                committed(request.hasCommitted(), request.getCommitted()));
         if (request.getFollow()
                 && freshness.isBounded()
                 && freshness.maxStalenessMillis() < Freshness.MIN_FOLLOWING_MILLIS) {
