@@ -13,6 +13,8 @@ import java.util.concurrent.CompletableFuture;
  * <p>A list must fit into one batch of the topic. The methods block while the buffer is full. Futures are completed on
  * the client's own thread, so actions attached to them must not block.
  *
+ * <p>A writer stops at a failure and reports it, as a {@link Producer} does.
+ *
  * <p>If the topic is deleted and created again, appends fail with TOPIC_RECREATED.
  */
 public interface PartitionWriter extends AutoCloseable {
@@ -21,6 +23,7 @@ public interface PartitionWriter extends AutoCloseable {
      *
      * @return the place of the first record
      * @throws IllegalArgumentException if the list is empty
+     * @throws QuorateException if the writer has stopped at an earlier failure
      * @throws IllegalStateException after {@link #close}
      */
     CompletableFuture<AppendResult> append(List<LogRecord> records);

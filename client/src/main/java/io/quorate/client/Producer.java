@@ -9,6 +9,11 @@ import org.jspecify.annotations.Nullable;
  * Appends records to one topic, in order per partition. Records are sent in batches, without waiting for earlier
  * batches. A retry never duplicates a record. Thread-safe.
  *
+ * <p>No record fails unnoticed. The producer {@linkplain ProducerConfig#withStopAtFailure stops} at the first failure, and
+ * {@link #flush} and {@link #close} throw for failures that the application has not seen. It has seen those that a
+ * callback has got without throwing, and those that {@code join}, {@code get}, {@code whenComplete}, {@code handle} or
+ * {@code exceptionally} have taken from a future.
+ *
  * <p>A topic that is deleted and created again is another topic. Once a partition has acknowledged a record of this
  * producer, records for the new topic fail there with TOPIC_RECREATED: open a new producer.
  *
@@ -39,20 +44,29 @@ public interface Producer extends AutoCloseable {
      *
      * <p>The future is completed on the client's own thread, so actions attached to it must not block.
      *
+     * @throws QuorateException if the producer has stopped at an earlier failure
      * @throws IllegalStateException after {@link #close}
      */
     CompletableFuture<AppendResult> send(LogRecord record);
 
-    /** As {@link #send(LogRecord)}, but with a callback. This is the fastest way: it allocates no future. */
+    /**
+     * As {@link #send(LogRecord)}, but with a callback, which also gets the refusal of a stopped producer. This is the
+     * fastest way: it allocates no future.
+     */
     void send(LogRecord record, Callback callback);
 
-    /** Sends all waiting records, and returns when each is acknowledged or has failed. */
+    /**
+     * Sends all waiting records, and waits until each is acknowledged or has failed.
+     *
+     * @throws QuorateException for the failures that the application has not seen, with the reason of the first. Each
+     *     failure is thrown once
+     */
     void flush();
 
     /**
      * Flushes for at most {@code timeout}, and then closes the producer.
      *
-     * @throws QuorateException if records were not acknowledged; the message says how many
+     * @throws QuorateException if records still had no result, and as {@link #flush} does; the message says how many
      */
     void close(Duration timeout);
 

@@ -52,7 +52,7 @@ public record ProducerConfig(
         }
     }
 
-    /** 2 ms linger, 256 KiB batches, 32 MiB buffered, 16 batches in flight, 30 s until delivery is given up, LZ4. */
+    /** 2 ms linger, 256 KiB batches, 32 MiB buffered, 16 batches in flight, 30 s until delivery is given up, LZ4. It stops at a failure. */
     public static final ProducerConfig DEFAULT = new ProducerConfig(
             OptionalInt.empty(),
             Duration.ofMillis(2),
@@ -83,7 +83,7 @@ public record ProducerConfig(
         deliveryTimeout = Durations.clamp(deliveryTimeout);
     }
 
-    /** Goes on after a record has failed. */
+    /** Stops at a failure. */
     public ProducerConfig(
             OptionalInt partition,
             Duration linger,
@@ -102,7 +102,7 @@ public record ProducerConfig(
                 deliveryTimeout,
                 compression,
                 identity,
-                false);
+                true);
     }
 
     /** Without compression, and without an identity. */
@@ -179,9 +179,11 @@ public record ProducerConfig(
     }
 
     /**
-     * Sends no record behind one that has failed, so that no partition has a gap in this producer's records. Later
-     * records fail with the same reason, and are not applied. Other partitions may have taken later records before the
-     * failure was known; their callbacks report success.
+     * By default, a producer sends no record behind one that has failed, so that no partition has a gap in its records.
+     * Later records fail with the same reason, and are not applied. Other partitions may have taken later records before
+     * the failure was known; their callbacks report success. The conflict of a conditional append stops nothing.
+     *
+     * @param stops false for independent records, whose senders each handle their own failure
      */
     public ProducerConfig withStopAtFailure(boolean stops) {
         return with(draft -> draft.stopAtFailure = stops);

@@ -109,7 +109,9 @@ public final class QuorateClient implements AutoCloseable {
         topics = new FreshTopics(cluster);
         groups = new GroupAdmin(cluster);
         readers = new ReaderScope(cluster, new ReadMemory(config.readBufferBytes()), ConcurrentHashMap.newKeySet());
-        consumers = new OpenConsumers(readers, topics, topic -> producer(topic, ProducerConfig.DEFAULT));
+        // Each dead letter has its own record, which stays uncommitted if the letter fails.
+        consumers = new OpenConsumers(
+                readers, topics, topic -> producer(topic, ProducerConfig.DEFAULT.withStopAtFailure(false)));
     }
 
     /**
@@ -241,9 +243,11 @@ public final class QuorateClient implements AutoCloseable {
                 id -> new TopicProducers(
                         topic -> openProducer(
                                 topic,
-                                config.withIdentity(
-                                        id.identity().producerId(),
-                                        id.identity().epoch()),
+                                // A failed record aborts its transaction, whose caller must get that very failure.
+                                config.withStopAtFailure(false)
+                                        .withIdentity(
+                                                id.identity().producerId(),
+                                                id.identity().epoch()),
                                 Optional.of(id),
                                 (producer, description) -> producer),
                         this::describeWith));
@@ -469,7 +473,7 @@ public final class QuorateClient implements AutoCloseable {
      * unacknowledged records share the {@code timeout}. If one of these steps uses it up, each later one still gets a second.
      *
      * @throws QuorateException after everything has been closed: if a handler was still running, a last commit failed,
-     *         or records were not acknowledged
+     *         or records were not acknowledged; see {@link Producer#close(Duration)}
      */
     public void close(Duration timeout) {
         loop.checkNotCurrent();

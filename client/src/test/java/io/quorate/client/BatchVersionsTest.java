@@ -100,7 +100,7 @@ class BatchVersionsTest extends ProducerFixture {
     void condition() throws Exception {
         start(1, 1);
         offer(0);
-        PartitionWriter writer = client.writer(FakeCluster.TOPIC, 0, ProducerConfig.DEFAULT);
+        PartitionWriter writer = client.writer(FakeCluster.TOPIC, 0, ProducerConfig.DEFAULT.withStopAtFailure(false));
 
         QuorateException error = failure(writer.appendAt(5, records("conditional")));
 
@@ -112,7 +112,7 @@ class BatchVersionsTest extends ProducerFixture {
     @Test
     @DisplayName("lose only the record without a value while the cluster cannot store it")
     void tombstone() throws Exception {
-        Producer producer = producer(1, 1, ProducerConfig.DEFAULT);
+        Producer producer = producer(1, 1, ProducerConfig.DEFAULT.withStopAtFailure(false));
         offer(1);
 
         producer.send(record("a"));

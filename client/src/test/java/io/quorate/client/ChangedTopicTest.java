@@ -80,7 +80,8 @@ class ChangedTopicTest extends ProducerFixture {
     @Test
     @DisplayName("loses only the record that is now too large, and knows that it is not in the log")
     void recordThatCannotFit() throws Exception {
-        Producer producer = producer();
+        Producer producer = producer(
+                3, 1, ProducerConfig.DEFAULT.withCompression(Compression.NONE).withStopAtFailure(false));
         get(producer.send(recordOfKey("before")));
         cluster.maxBatchBytes = 1_000;
 

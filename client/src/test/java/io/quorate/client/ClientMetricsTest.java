@@ -2,6 +2,7 @@
 package io.quorate.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.fake.FakeCluster;
@@ -67,7 +68,9 @@ class ClientMetricsTest extends ProducerFixture {
 
         cluster.node(1).breakSessions(cluster.notLeader(1, 1));
         second.join();
-        writer.close();
+        assertEquals(
+                "OFFSET_CONFLICT",
+                assertThrows(QuorateException.class, writer::close).reason());
         failure(client.asyncAdmin().createTopic(FakeCluster.TOPIC, 1, 1));
 
         for (String event : List.of(

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisplayName("A producer with a chosen identity")
 class FencingTest extends ProducerFixture {
     private static ProducerConfig epoch(int epoch) {
-        return ProducerConfig.DEFAULT.withIdentity(7, epoch);
+        return ProducerConfig.DEFAULT.withIdentity(7, epoch).withStopAtFailure(false);
     }
 
     @Test

@@ -103,8 +103,10 @@ class PartitionWriterTest extends ProducerFixture {
     @DisplayName("refuses lists that no node would take, and keeps no memory for them")
     void badLists() throws Exception {
         start(1, 1);
-        PartitionWriter writer =
-                client.writer(FakeCluster.TOPIC, 0, ProducerConfig.DEFAULT.withMaxBufferedBytes(1 << 20));
+        PartitionWriter writer = client.writer(
+                FakeCluster.TOPIC,
+                0,
+                ProducerConfig.DEFAULT.withStopAtFailure(false).withMaxBufferedBytes(1 << 20));
 
         QuorateException error = failure(writer.append(Collections.nCopies(100_000, LogRecord.of(new byte[100_000]))));
 

@@ -241,7 +241,7 @@ class ProducerTest extends ProducerFixture {
     @Test
     @DisplayName("loses only the batch that is refused for good, and knows that it is not in the log")
     void refusedBatch() throws Exception {
-        Producer producer = producer(1, 1, tinyBatches(5));
+        Producer producer = producer(1, 1, tinyBatches(5).withStopAtFailure(false));
         Step refuse = new Step.Refuse(
                 FakeCluster.refusal(Status.Code.INVALID_ARGUMENT, "RECORD_TOO_LARGE", "limit 10, was 11", Map.of()));
         // "a" is held so that all batches are in the session when "c" is refused. Afterwards they are sent one at a
@@ -288,7 +288,7 @@ class ProducerTest extends ProducerFixture {
     @DisplayName(
             "reports an unknown outcome for a batch that was not acknowledged in time, and continues under a new id")
     void timeoutWithUnknownOutcome() throws Exception {
-        Producer producer = producer(1, 1, with(Duration.ofSeconds(2), 1 << 20));
+        Producer producer = producer(1, 1, with(Duration.ofSeconds(2), 1 << 20).withStopAtFailure(false));
         cluster.script(new Step.Hold());
 
         QuorateException late = failure(producer.send(record("a")));
@@ -306,7 +306,7 @@ class ProducerTest extends ProducerFixture {
     @Test
     @DisplayName("knows that a batch is not in the log if there never was a leader")
     void timeoutWithoutLeader() throws Exception {
-        Producer producer = producer(3, 1, with(Duration.ofSeconds(3), 1 << 20));
+        Producer producer = producer(3, 1, with(Duration.ofSeconds(3), 1 << 20).withStopAtFailure(false));
         cluster.elect(0, 0);
 
         QuorateException late = failure(producer.send(record("a")));
@@ -371,7 +371,7 @@ class ProducerTest extends ProducerFixture {
     @Test
     @DisplayName("refuses a record that is too large for any batch, without asking the cluster")
     void recordTooLarge() throws Exception {
-        Producer producer = producer(1, 1, DEFAULT);
+        Producer producer = producer(1, 1, DEFAULT.withStopAtFailure(false));
 
         QuorateException refusal = failure(producer.send(LogRecord.of(new byte[1 << 20])));
 
@@ -599,7 +599,7 @@ class ProducerTest extends ProducerFixture {
     @DisplayName(
             "fails for good when its topic is created again after a first acknowledgement, and appends nothing there")
     void recreatedAfterAcknowledgement() throws Exception {
-        Producer producer = producer(3, 1, DEFAULT);
+        Producer producer = producer(3, 1, DEFAULT.withStopAtFailure(false));
         get(producer.send(record("a")));
         cluster.script(new Step.Hold());
         CompletableFuture<AppendResult> held = producer.send(record("b"));

@@ -82,7 +82,8 @@ class RefusedClientTest extends ProducerFixture {
     @DisplayName("fails records at once without the right to write, and writes again when it has the right")
     void noRightToWrite() throws Exception {
         refuse(cluster.nodes, ".*Append.*", Status.Code.PERMISSION_DENIED);
-        Producer producer = client.producer("orders", ProducerConfig.DEFAULT.withDeliveryTimeout(FOR_EVER));
+        Producer producer = client.producer(
+                "orders", ProducerConfig.DEFAULT.withStopAtFailure(false).withDeliveryTimeout(FOR_EVER));
         LogRecord keyed = LogRecord.of(new byte[1], new byte[1]);
 
         for (LogRecord denied : List.of(record("first"), record("second"), keyed)) {

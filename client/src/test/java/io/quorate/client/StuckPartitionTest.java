@@ -31,7 +31,10 @@ class StuckPartitionTest extends ProducerFixture {
     private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(4);
 
     private Producer producer(int partitions) {
-        return producer(3, partitions, ProducerConfig.DEFAULT.withDeliveryTimeout(DELIVERY_TIMEOUT));
+        return producer(
+                3,
+                partitions,
+                ProducerConfig.DEFAULT.withDeliveryTimeout(DELIVERY_TIMEOUT).withStopAtFailure(false));
     }
 
     @Test

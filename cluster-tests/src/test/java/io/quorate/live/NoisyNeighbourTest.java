@@ -110,6 +110,7 @@ class NoisyNeighbourTest {
                         name,
                         ProducerConfig.DEFAULT
                                 .withPartition(partition)
+                                .withStopAtFailure(false)
                                 .withCompression(Compression.NONE)
                                 .withMaxBufferedBytes(Math.max(4L << 20, 2L * QUOTA_BYTES)));
     }

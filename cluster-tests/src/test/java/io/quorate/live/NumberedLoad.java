@@ -96,12 +96,13 @@ final class NumberedLoad implements AutoCloseable {
         this.producer = client.producer(
                 topic,
                 new ProducerConfig(
-                        OptionalInt.of(partition),
-                        defaults.linger(),
-                        8 << 10,
-                        256 << 10,
-                        defaults.maxInflightBatches(),
-                        DELIVERY_LIMIT));
+                                OptionalInt.of(partition),
+                                defaults.linger(),
+                                8 << 10,
+                                256 << 10,
+                                defaults.maxInflightBatches(),
+                                DELIVERY_LIMIT)
+                        .withStopAtFailure(false));
         this.thread = new Thread(this::produce, "numbered-load");
         thread.start();
     }

@@ -89,8 +89,10 @@ final class Shop implements AutoCloseable {
         this.name = name;
         writing = region.connect(USER);
         reading = region.connect(USER);
-        Producer orders = writing.producer(ORDERS, ProducerConfig.DEFAULT);
-        Producer prices = writing.producer(PRICES, ProducerConfig.DEFAULT);
+        // The shop goes on through refusals and outages, and counts only acknowledged records.
+        ProducerConfig goingOn = ProducerConfig.DEFAULT.withStopAtFailure(false);
+        Producer orders = writing.producer(ORDERS, goingOn);
+        Producer prices = writing.producer(PRICES, goingOn);
         TransactionalProducer payments = writing.transactionalProducer(PAYMENTS);
         produce(ORDERS_PER_SECOND, number -> send(orders, ORDERS, "order-" + number, number));
         produce(PRICES_PER_SECOND, number -> send(prices, PRICES, name + "-" + number % KEYS, number));

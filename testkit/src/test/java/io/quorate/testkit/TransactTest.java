@@ -9,10 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -58,7 +54,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
-import org.slf4j.LoggerFactory;
 
 @Tag("sockets")
 @DisplayName("A transactional producer on real nodes")
@@ -424,101 +419,57 @@ class TransactTest {
     }
 
     @Test
-    @DisplayName("gives the rest of a poll to the next member if a loop over the poll ends at its second transaction")
+    @DisplayName("commits nothing for a loop over a copy of a poll whose transactions name no records")
     void oneForEachRecord() {
-        ConsumerConfig config = ConsumerConfig.DEFAULT.withCommitMode(CommitMode.MANUAL);
-        try (GroupConsumer member = memberWith(config, "a", "b", "c")) {
+        try (GroupConsumer member = memberWith(ConsumerConfig.DEFAULT, "a", "b", "c")) {
             List<ConsumedRecord> polled = member.poll(PATIENCE);
 
-            assertThrows(IllegalStateException.class, () -> {
-                for (ConsumedRecord each : polled) {
-                    copyUnnamed(member, List.of(each));
-                }
-            });
+            String message = assertThrows(IllegalStateException.class, () -> {
+                        for (ConsumedRecord each : List.copyOf(polled)) {
+                            copyUnnamed(member, List.of(each));
+                        }
+                    })
+                    .getMessage();
 
-            assertEquals(1, committed());
+            assertTrue(message.contains("transact(consumer, records, work)"), message);
         }
-        try (GroupConsumer successor = client.consumer(name, input, config)) {
+        try (GroupConsumer successor = client.consumer(name, input, ConsumerConfig.DEFAULT)) {
             copyUnnamed(successor, successor.poll(PATIENCE));
         }
         assertEquals(List.of("a", "b", "c"), read(0));
     }
 
     @Test
-    @DisplayName("delivers the later parts of a poll again if it refuses their transactions")
-    void oneForEachPart() {
-        try (GroupConsumer member = memberWith(ConsumerConfig.DEFAULT, "a", "b", "c", "d", "e")) {
-            List<ConsumedRecord> polled = member.poll(PATIENCE);
-            copyUnnamed(member, polled.subList(0, 2));
-
-            assertThrows(IllegalStateException.class, () -> copyUnnamed(member, polled.subList(2, 4)));
-            assertThrows(IllegalStateException.class, () -> copyUnnamed(member, polled.subList(4, 5)));
-
-            assertEquals(2, committed());
-            copyUnnamed(member, member.poll(PATIENCE));
-            assertEquals(5, committed());
-        }
-        assertEquals(List.of("a", "b", "c", "d", "e"), read(0));
-    }
-
-    @Test
-    @DisplayName("keeps a whole poll committed whose output needs only the first record, whatever fails afterwards")
+    @DisplayName("aborts if its work reads only a part of the poll, and delivers the whole poll again")
     void readInPart() {
         try (GroupConsumer member = memberWith(ConsumerConfig.DEFAULT, "a", "b", "c")) {
             List<ConsumedRecord> polled = member.poll(PATIENCE);
-            String summary = polled.size() + " from " + polled.iterator().next().offset();
-            producer.transact(member, tx -> tx.send(name, 0, record(summary)));
 
-            assertThrows(
-                    IllegalStateException.class,
-                    () -> producer.transact(member, tx -> tx.send(name, 0, record("more"))));
-            assertEquals(2, polled.get(2).offset());
-            assertThrows(
-                    IOException.class,
-                    () -> producer.transact(member, tx -> {
-                        tx.send(name, 0, record("before the next poll"));
-                        throw new IOException();
-                    }));
+            String message = assertThrows(IllegalStateException.class, () -> copyUnnamed(member, polled.subList(0, 2)))
+                    .getMessage();
 
+            assertTrue(message.contains("has not read offset 2"), message);
+            copyUnnamed(member, member.poll(PATIENCE));
             assertEquals(3, committed());
         }
-        assertEquals(List.of("3 from 0"), read(0));
+        assertEquals(List.of("a", "b", "c"), read(0));
     }
 
     @Test
-    @DisplayName("keeps a poll committed that was only counted, although a refused transaction reads its records")
+    @DisplayName("commits a poll that is only counted if it names the records")
     void onlyCounted() {
         try (GroupConsumer member = memberWith(ConsumerConfig.DEFAULT, "a", "b", "c")) {
-            List<ConsumedRecord> polled = member.poll(PATIENCE);
-            producer.transact(member, tx -> tx.send(name, 0, record(polled.size() + " records")));
+            List<ConsumedRecord> first = member.poll(PATIENCE);
+            assertThrows(
+                    IllegalStateException.class,
+                    () -> producer.transact(member, tx -> tx.send(name, 0, record(first.size() + " records"))));
 
-            assertThrows(IllegalStateException.class, () -> copyUnnamed(member, polled));
+            List<ConsumedRecord> again = member.poll(PATIENCE);
+            producer.transact(member, again, tx -> tx.send(name, 0, record(again.size() + " records")));
 
             assertEquals(3, committed());
         }
         assertEquals(List.of("3 records"), read(0));
-    }
-
-    @Test
-    @DisplayName("warns once if transactions commit records that the application has not read")
-    void warnsOfUnread() {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.quorate.client.internal.consumer.TransactionInput");
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.start();
-        logger.addAppender(log);
-        logger.setLevel(Level.WARN);
-        ConsumerConfig pairs = ConsumerConfig.DEFAULT.withMaxPollRecords(2);
-        try (GroupConsumer member = memberWith(pairs, "a", "b", "c", "d", "e", "f")) {
-            copyUnnamed(member, member.poll(PATIENCE));
-            copyUnnamed(member, member.poll(PATIENCE).subList(0, 1));
-            copyUnnamed(member, member.poll(PATIENCE).subList(0, 1));
-        } finally {
-            logger.detachAppender(log);
-            logger.setLevel(null);
-        }
-
-        assertEquals(1, log.list.size(), log.list::toString);
-        assertTrue(log.list.toString().contains("offsets 3 to 3 of " + input), log.list::toString);
     }
 
     private void copyUnnamed(GroupConsumer member, List<ConsumedRecord> records) {
@@ -539,7 +490,7 @@ class TransactTest {
             assertEquals(
                     List.of(3L, 4L), rest.stream().map(ConsumedRecord::offset).toList());
             copy(member, rest.subList(0, 1));
-            producer.transact(member, tx -> tx.send(name, 0, record("e")));
+            copyUnnamed(member, rest.subList(1, 2));
             assertEquals(5, committed());
         }
         assertEquals(List.of("a", "b", "c", "d", "e"), read(0));

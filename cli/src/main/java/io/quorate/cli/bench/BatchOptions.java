@@ -40,7 +40,9 @@ final class BatchOptions {
                         defaults.maxBufferedBytes(),
                         maxBatches == null ? defaults.maxInflightBatches() : maxBatches,
                         defaults.deliveryTimeout())
-                .withCompression(compression);
+                .withCompression(compression)
+                // The report counts the failures, and the load must stay the same.
+                .withStopAtFailure(false);
     }
 
     /** The codec as a part of the report's first line; empty without compression. */

@@ -247,8 +247,13 @@ final class DeadLettersResendVerb extends ClientVerb {
                                     .withStopAtFailure(true)));
             DeadLetter whole =
                     letter.get().hasOriginal() ? letter.get() : withOriginal(client, backlog, record, letter.get());
-            underWay.add(new Sent(record, to, producer.send(recordOf(client, whole))));
+            CompletableFuture<AppendResult> result = producer.send(recordOf(client, whole));
+            // awaitSent reports a failure. The consumer must still commit the letters before it.
+            var _ = result.exceptionally(failure -> null);
+            underWay.add(new Sent(record, to, result));
         } catch (QuorateException e) {
+            // The producer may have stopped at an earlier letter.
+            awaitSent(backlog);
             throw refused(backlog, record, e);
         }
     }

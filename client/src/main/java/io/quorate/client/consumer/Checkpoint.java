@@ -3,6 +3,7 @@ package io.quorate.client.consumer;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.client.internal.checkpoint.CheckpointException;
 import io.quorate.client.internal.checkpoint.Partners;
 
 /**
@@ -22,13 +23,27 @@ public record Checkpoint(TopicPartition partition, long groupId, long nextOffset
     }
 
     /**
-     * Whether the record lies before this checkpoint. All records of an earlier topic with the same name do. A topic and its copy in
+     * Whether the record lies before this checkpoint. No record of a later topic with the same name does. A topic and its copy in
      * a linked cluster count as one, if a consumer has delivered the record.
+     *
+     * @throws IllegalStateException if the record has a lower group id. Its topic may be a deleted one, but also a restored
+     *     one or one of another cluster, whose records are new
      */
     public boolean covers(ConsumedRecord record) {
-        boolean sameTopic = groupId == 0 || groupId == record.groupId() || isOfLinkedCluster(record);
-        return partition.equals(record.partition())
-                && (sameTopic ? record.offset() < nextOffset : record.groupId() < groupId);
+        if (!partition.equals(record.partition())) {
+            return false;
+        }
+        if (groupId == 0 || groupId == record.groupId() || isOfLinkedCluster(record)) {
+            return record.offset() < nextOffset;
+        }
+        if (record.groupId() < groupId) {
+            throw new CheckpointException(
+                    "the checkpoint of " + partition + " has the group id " + groupId
+                            + ", but the record has " + record.groupId()
+                            + "; if the checkpoint is from a copy of this topic in another cluster, set its group id and generation"
+                            + " to 0. If a restore has brought back an earlier topic, delete the checkpoint. If the topic was just created again, open a new consumer");
+        }
+        return false;
     }
 
     boolean isOfLinkedCluster(ConsumedRecord record) {

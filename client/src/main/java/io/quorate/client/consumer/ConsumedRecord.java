@@ -29,13 +29,18 @@ public record ConsumedRecord(
      * @param fromCheckpoint whether a {@link CheckpointSource} has named the offset, and not the commit of a group
      * @param afterChangedHistory whether the application has sought another position after HISTORY_CHANGED, or the
      *     record follows a recovery or a restore and the group's commit is not known to follow it too
+     * @param mayBeStart whether the group's commit names no record that a member has got, as at its start or after a reset
      */
-    public record Origin(long offset, boolean fromCheckpoint, boolean afterChangedHistory) {
+    public record Origin(long offset, boolean fromCheckpoint, boolean afterChangedHistory, boolean mayBeStart) {
         /** The application has chosen the place, by its configuration or by a seek. */
         public static final Origin NONE = new Origin(0, false);
 
         public Origin(long offset, boolean fromCheckpoint) {
             this(offset, fromCheckpoint, false);
+        }
+
+        public Origin(long offset, boolean fromCheckpoint, boolean afterChangedHistory) {
+            this(offset, fromCheckpoint, afterChangedHistory, false);
         }
     }
 

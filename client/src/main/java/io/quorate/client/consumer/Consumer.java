@@ -15,6 +15,11 @@ import java.util.concurrent.CompletionStage;
  * also across changes of leader. Missing records are reported as a {@link Gap}. A partition that cannot be read holds up
  * no other, and is tried until it can.
  *
+ * <p>No commit passes a record whose <i>output</i> is in doubt. That is all that a thread sends through any producer while
+ * it has the record in hand: in the handler, or from one poll to the next. If such a send fails, {@code run} or
+ * {@code poll} throws, and the record comes again. To go on without the output, catch the failure of its future before
+ * that, with {@code join}, {@code get}, {@code handle} or {@code exceptionally}. A callback catches nothing.
+ *
  * <p>One thread at a time polls, runs or seeks. Any thread may call the other methods.
  */
 public interface Consumer extends AutoCloseable {
@@ -56,15 +61,16 @@ public interface Consumer extends AutoCloseable {
 
     /**
      * As {@link #run}, but a record counts as processed only when the future that the handler returns is complete. The
-     * handler gets the next records meanwhile, also those of the same key.
+     * handler gets the next records meanwhile, also those of the same key. Use it for work that ends on another thread.
      *
      * <p>If the future fails, so does this method, and the record comes again. Only if a produced record is refused for
      * its own content (RECORD_TOO_LARGE, INVALID_ARGUMENT) does a {@link FailurePolicy} give the record up, without a
      * retry.
      *
      * <p>After a crash some outputs may be sent twice. If the producer
-     * {@linkplain io.quorate.client.ProducerConfig#withStopAtFailure stops at a failure}, the output after a refused
-     * one ends the run. Close the consumer before the producer, whose {@code send} throws once it is closed.
+     * {@linkplain io.quorate.client.ProducerConfig#withStopAtFailure stops at a failure}, as it does by default, the
+     * output after a refused one ends the run.
+     * Close the consumer before the producer, whose {@code send} throws once it is closed.
      */
     default <E extends Exception> void runProducing(ProducingHandler<E> handler) throws E {
         this.<E>run(record -> handler.handle(record).toCompletableFuture().join());

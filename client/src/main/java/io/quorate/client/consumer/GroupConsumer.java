@@ -14,6 +14,8 @@ import java.util.concurrent.CompletableFuture;
  * NOT_OWNER, UNKNOWN_MEMBER or MEMBER_FENCED if the member has lost the partition. It leaves out the partitions of a
  * deleted topic, whose offsets are deleted too, and those with records in an open transaction.
  *
+ * <p>Every commit waits for the {@linkplain Consumer output} of the delivered records, and fails if that does.
+ *
  * <p>During {@link #runProducing}, and a run with a failure policy or parallelism, every commit ends before the first
  * unfinished record of its partition. So a commit within such a handler does not cover the handler's own record.
  *

@@ -5,14 +5,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.quorate.client.consumer.ConsumedRecord.Origin;
 import io.quorate.client.internal.checkpoint.CheckpointException;
-import io.quorate.client.internal.checkpoint.Generations;
 import io.quorate.client.internal.checkpoint.Overtaking;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Gives each record its effect exactly once, however often it is delivered. Pass it to {@link Consumer#runBatches},
@@ -22,8 +19,9 @@ import org.slf4j.LoggerFactory;
  * process has moved the checkpoint meanwhile. So a former owner that wakes up in the middle of its work doubles nothing.
  *
  * <p>A store can go back while the consumer runs, by a restore or by a failover to a lagging replica. The handler then
- * throws instead of leaving a hole. If the store is only behind the commit at which a group goes on, the handler logs a
- * warning, since a reset forwards looks the same; see {@link #strict}. Thread-safe if the store and the effect are.
+ * throws instead of leaving a hole. It also throws if the store is behind the commit at which a group goes on. After a
+ * reset forwards, which looks the same, {@linkplain Consumer#seek seek} to the offset that the exception names.
+ * Thread-safe if the store and the effect are.
  *
  * <p>After a {@linkplain Origin#afterChangedHistory changed history}, new records have offsets before the checkpoint.
  * The handler applies them if their generation is above the checkpoint's. It knows that one if the store keeps
@@ -50,30 +48,14 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
     /** The last checkpoint that this handler has stored. */
     private record Applied(StoredCheckpoint checkpoint, Origin origin) {}
 
-    private static final Logger LOG = LoggerFactory.getLogger(IdempotentHandler.class);
-
     private final Map<TopicPartition, Reached> reached = new ConcurrentHashMap<>();
     private final Map<TopicPartition, Applied> applied = new ConcurrentHashMap<>();
     private final CheckpointStore<T> store;
     private final Effect<T> effect;
-    private final boolean strict;
 
     public IdempotentHandler(CheckpointStore<T> store, Effect<T> effect) {
-        this(store, effect, false);
-    }
-
-    private IdempotentHandler(CheckpointStore<T> store, Effect<T> effect, boolean strict) {
         this.store = requireNonNull(store, "store");
         this.effect = requireNonNull(effect, "effect");
-        this.strict = strict;
-    }
-
-    /**
-     * Returns a handler that also throws if the store is behind the commit at which the group goes on. After a reset
-     * forwards, the application must then {@linkplain Consumer#seek seek} to the offset that the exception names.
-     */
-    public IdempotentHandler<T> strict() {
-        return new IdempotentHandler<>(store, effect, true);
     }
 
     /**
@@ -116,31 +98,24 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
     private void checkNoHole(Optional<Checkpoint> stored, long known, ConsumedRecord next) {
         Optional<Checkpoint> ofTopic = stored.filter(at -> at.groupId() == 0 || at.groupId() == next.groupId());
         long offset = ofTopic.map(Checkpoint::nextOffset).orElse(0L);
-        // A commit says nothing about a store that has no checkpoint: it may be the group's start.
-        long expected = ofTopic.isPresent() ? Math.max(known, next.origin().offset()) : known;
+        // An empty store lacks nothing at the group's start.
+        boolean isNew = ofTopic.isEmpty() && next.origin().mayBeStart();
+        long expected = isNew ? known : Math.max(known, next.origin().offset());
         if (offset >= Math.min(expected, next.offset())) {
             return;
         }
-        String hole = "the store lacks the records " + offset + " to " + (next.offset() - 1) + " of " + next.partition()
-                + ", which the consumer has passed; it may have been restored";
-        if (offset < known || strict) {
-            String skip = offset >= known ? ". If they were skipped on purpose, seek to offset " + next.offset() : "";
-            throw new CheckpointException(hole + ". To catch up, open a new consumer with"
-                    + " ConsumerConfig.withCheckpoints, or seek to offset " + offset + skip);
-        }
-        // Only the group's commit is ahead, which it also is after a reset or behind records that were left out.
-        LOG.warn(
-                "{}, or the group was reset forwards. The handler goes on without them. With"
-                        + " ConsumerConfig.withCheckpoints it would catch up, and with IdempotentHandler.strict() stop",
-                hole);
+        // If only the group's commit is ahead, the cause may also be a reset, or records that were left out.
+        String skip = offset >= known ? ". If they were skipped on purpose, seek to offset " + next.offset() : "";
+        throw new CheckpointException("the store lacks the records " + offset + " to " + (next.offset() - 1) + " of "
+                + next.partition()
+                + ", which the consumer has passed; it may have been restored. To catch up, open a new"
+                + " consumer with ConsumerConfig.withCheckpoints, or seek to offset " + offset + skip);
     }
 
     private boolean applyAfter(Optional<StoredCheckpoint> stored, long known, List<ConsumedRecord> records)
             throws Exception {
         Optional<StoredCheckpoint> done =
                 stored.map(this::withKnownGeneration).map(checkpoint -> inClusterOf(records.get(0), checkpoint));
-        done.ifPresent(checkpoint -> checkNotRestored(checkpoint, records.get(records.size() - 1)));
-        done.ifPresent(checkpoint -> checkSameCluster(checkpoint.checkpoint(), records.get(0)));
         done.ifPresent(checkpoint -> checkSameHistory(checkpoint, records));
         List<ConsumedRecord> fresh = records.stream()
                 .filter(record -> done.isEmpty() || !done.get().covers(record))
@@ -182,31 +157,6 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
                 : stored;
     }
 
-    /** A checkpoint covers the earlier topics of its name. But a restore can bring one back, which then gets new records. */
-    private static void checkNotRestored(StoredCheckpoint stored, ConsumedRecord record) {
-        long groupId = stored.checkpoint().groupId();
-        if (record.groupId() < groupId
-                && Generations.haveBreakBetween(
-                        stored.lastGeneration(), record.received().generation())) {
-            throw new CheckpointException("the checkpoint of " + record.partition() + " has the group id " + groupId
-                    + ", but a restore has brought back the earlier topic with " + record.groupId()
-                    + "; delete the checkpoint, or set it to a place in that topic");
-        }
-    }
-
-    /**
-     * A handler that has worked on the partition is overtaken if the topic is created again. But one that begins below the
-     * checkpoint's group id has probably moved to a cluster that does not know that id, where it would skip all records for ever.
-     */
-    private void checkSameCluster(Checkpoint stored, ConsumedRecord record) {
-        if (record.groupId() < stored.groupId() && !reached.containsKey(record.partition())) {
-            throw new CheckpointException("the checkpoint of " + record.partition() + " has the group id "
-                    + stored.groupId() + ", but the record has " + record.groupId()
-                    + "; if the checkpoint is from a copy of this topic in another cluster, set its group id and generation"
-                    + " to 0. If the topic was just created again, open a new consumer");
-        }
-    }
-
     /** A record from after a break may be processed, or may only have the offset of a lost one. */
     private void checkSameHistory(StoredCheckpoint stored, List<ConsumedRecord> records) {
         List<ConsumedRecord> unsure =
@@ -224,15 +174,21 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
         Applied own = applied.get(first.partition());
         // A rival has moved the checkpoint on from one that this handler has stored in the same history.
         boolean isOvertaken = !hasGeneration && own != null && own.origin().equals(first.origin());
-        if (!isOvertaken && unsure.stream().anyMatch(record -> record.origin().afterChangedHistory())) {
-            throw new CheckpointException(
-                    doubt + ". If they are processed, seek to offset " + next + ". To process them, " + cure);
+        if (isOvertaken) {
+            return;
         }
-        if (hasGeneration && unsure.stream().anyMatch(stored::endsWith)) {
+        boolean knowsOfBreak =
+                unsure.stream().anyMatch(record -> record.origin().afterChangedHistory());
+        if (!knowsOfBreak && hasGeneration && unsure.stream().anyMatch(stored::endsWith)) {
             throw new CheckpointException("the checkpoint of " + first.partition() + " at offset " + next
                     + " is from a history that a recovery or a restore has lost, and new records lie before it. Open a"
                     + " new consumer with ConsumerConfig.withCheckpoints, which is told where they begin");
         }
-        LOG.warn("{}. The handler takes them for processed. If the checkpoint is older than they are, {}", doubt, cure);
+        // The group has committed in this history, which this check allows only after the checkpoint was settled.
+        if (!knowsOfBreak && first.origin().offset() > 0 && !first.origin().fromCheckpoint()) {
+            return;
+        }
+        throw new CheckpointException(
+                doubt + ". If they are processed, seek to offset " + next + ". To process them, " + cure);
     }
 }

@@ -17,6 +17,9 @@ public interface Worker extends AutoCloseable {
          * A return accepts the record, and an exception releases it, unless the handler has told the {@link Job} otherwise.
          * The thread is interrupted at the processing timeout, and when the cluster says that the lock is lost. The record
          * is then not accepted.
+         *
+         * <p>The acceptance waits for the records that the handler has sent on its thread. If one fails and the handler
+         * has not caught that, the job is released.
          */
         void handle(Job job) throws Exception;
     }
@@ -37,8 +40,8 @@ public interface Worker extends AutoCloseable {
      * Calls the handler for each job, until the worker stops and its jobs are settled. It waits through outages of any
      * length. An {@link Error} of the handler releases the record, stops the worker, and is thrown here.
      *
-     * @throws QuorateException if the queue is deleted, a right is missing, this thread is interrupted, or the last jobs
-     *     could not be settled within the request timeout
+     * @throws QuorateException if the queue is deleted, a right is missing, this thread is interrupted, a producer of
+     *     the handler has stopped at a failure, or the last jobs could not be settled within the request timeout
      * @throws IllegalStateException at a second call
      */
     void run(Handler handler);

@@ -12,6 +12,7 @@ import io.opentelemetry.context.Context;
 import io.quorate.client.AppendResult;
 import io.quorate.client.LogRecord;
 import io.quorate.client.QuorateException;
+import io.quorate.client.internal.sends.SendFuture;
 import io.quorate.wire.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,12 +62,11 @@ final class SendSpans {
     }
 
     /** Makes the call, and ends the span with its result. Returns the call's own future, which guards the client's thread. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The caller gets the failure from the future that is returned.
     static CompletableFuture<AppendResult> endAfter(Span span, Supplier<CompletableFuture<AppendResult>> call) {
         try {
             CompletableFuture<AppendResult> future = call.get();
             if (span.isRecording()) {
-                future.whenComplete((result, failure) -> end(span, result, failure));
+                ((SendFuture<AppendResult>) future).observe((result, failure) -> end(span, result, failure));
             }
             return future;
         } catch (RuntimeException failure) {

@@ -45,18 +45,17 @@ public interface TransactionalProducer extends AutoCloseable {
      * {@code run} or {@code runBatches}, once after each poll, or with work that polls. A poll outside of a
      * transaction counts the records of the poll before it as done.
      *
-     * <p><b>It commits the whole poll, whichever records the work has used.</b> For a part, name its records with {@link
-     * #transact(GroupConsumer, List, Work)}.
+     * <p>It commits the whole poll, so the work must read each record from the poll's list. Only the single record of a
+     * poll may be read earlier, as {@code run} does. Otherwise name the records with {@link #transact(GroupConsumer, List,
+     * Work)}.
      *
      * <p>Meanwhile no other commit of the consumer covers these records. After an abort the consumer delivers them again,
      * so do not repeat the work with the records in hand. A consumer that has lost one of their partitions aborts the
      * transaction with a transient exception. After an unknown outcome it joins its group anew, and gets its partitions
      * at the right offsets once the transaction has ended.
      *
-     * @throws IllegalStateException in a run with a failure policy or parallelism, in {@code runProducing}, and
-     *     for a second transaction with output after one poll. That failure is also logged, with the offsets that the
-     *     first one has committed. If the application had read a part of the poll's list by then, and has read on
-     *     since, as a loop does, the group's commit goes back to the rest, and the consumer delivers it again
+     * @throws IllegalStateException in a run with a failure policy or parallelism, in {@code runProducing}, if the
+     *     work leaves a record unread, and for a second transaction with output after one poll. Nothing is committed then
      */
     <E extends Exception> void transact(GroupConsumer consumer, Work<E> work) throws E;
 

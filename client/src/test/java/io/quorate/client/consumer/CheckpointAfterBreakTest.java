@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,6 +98,19 @@ class CheckpointAfterBreakTest extends ConsumerFixture {
         handleAll(memberAt(3, AFTER_BREAK, config));
 
         assertEquals(List.of(5L), booked);
+    }
+
+    @Test
+    @DisplayName("is stopped by its handler if no commit tells whether the checkpoint is from before the break")
+    void withoutCommit() {
+        fill();
+        Consumer consumer = client.consumerOfPartitions(Set.of(FIRST), config);
+
+        String told = assertThrows(IllegalStateException.class, () -> handleAll(consumer))
+                .getMessage();
+
+        assertTrue(told.endsWith("set the stored checkpoint to offset 2"), told);
+        assertEquals(List.of(), booked);
     }
 
     @Test

@@ -94,11 +94,11 @@ class IdempotentHandlerTest {
     }
 
     @Test
-    @DisplayName("skips the records of an earlier topic with its name, but stops at those that follow its restore")
+    @DisplayName("stops at the records of an earlier topic with its name, which a restore may have brought back")
     void restoredTopic() throws Exception {
         handler.handle(records(9, 0, 1));
 
-        handler.handle(records(1, 0, 2));
+        assertThrows(IllegalStateException.class, () -> handler.handle(records(1, 0, 2)));
         String message = assertThrows(IllegalStateException.class, () -> handler.handle(afterBreak(2, 3)))
                 .getMessage();
 
@@ -198,7 +198,8 @@ class IdempotentHandlerTest {
         handler.handle(records(1, 1, 2, 132_001_200, Origin.NONE));
         handler.handle(records(1, 2, 3, 132_001_203, Origin.NONE));
 
-        restarted().handle(records(1, 0, 1, 130_000_000, Origin.NONE));
+        // The checkpoint could also be from a lost history, and this record a new one.
+        assertThrows(IllegalStateException.class, () -> restarted().handle(records(1, 0, 1, 130_000_000, Origin.NONE)));
         restarted().handle(records(1, 1, 2, 132_001_200, new Origin(0, false, true)));
 
         assertEquals(List.of(0L, 1L, 2L), booked());
@@ -282,7 +283,7 @@ class IdempotentHandlerTest {
         handler.handle(records(1, 5, 6));
 
         handler.handle(records(2, 0, 1));
-        handler.handle(records(1, 6, 7));
+        assertThrows(IllegalStateException.class, () -> handler.handle(records(1, 6, 7)));
 
         assertEquals(List.of(0L, 5L), booked());
     }

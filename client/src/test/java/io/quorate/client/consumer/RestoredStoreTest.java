@@ -7,10 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.quorate.client.ReaderConfig.Position;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +18,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 @Tag("sockets")
 @DisplayName("An idempotent handler behind a consumer")
@@ -100,45 +95,43 @@ class RestoredStoreTest extends ConsumerFixture {
     }
 
     @Test
-    @DisplayName("goes on after a reset forwards, and warns once of the records that its store lacks")
-    void resetForwards() throws Exception {
+    @DisplayName("refuses an empty store if its group has committed records")
+    void emptyBehindTheGroup() {
         append(0, 4);
-        booked.add(0L);
-        coordinator.assign(grant(0, 7).setCommitted(3));
+        coordinator.assign(grant(0, 7).setCommitted(3).setLastGeneration(1));
         Consumer member = client.consumer("billing", TOPIC, config);
-        Logger logger = (Logger) LoggerFactory.getLogger(IdempotentHandler.class);
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.start();
-        logger.addAppender(log);
-        logger.setLevel(Level.WARN);
-        try {
-            handler.handle(next(member));
-            append(0, 1);
-            handler.handle(next(member));
-        } finally {
-            logger.detachAppender(log);
-            logger.setLevel(null);
-        }
 
-        assertEquals(List.of(0L, 3L, 4L), booked);
-        assertEquals(1, log.list.size(), log.list.toString());
-        assertTrue(log.list.toString().contains("lacks the records 1 to 2 of orders/0"), log.list.toString());
+        String message = assertThrows(IllegalStateException.class, () -> handler.handle(next(member)))
+                .getMessage();
+
+        assertTrue(message.contains("lacks the records 0 to 2 of orders/0"), message);
+        assertEquals(List.of(), booked);
     }
 
     @Test
-    @DisplayName("if it is strict, refuses a store that is behind its group, and names the seek that goes on")
-    void strictBehindTheGroup() throws Exception {
+    @DisplayName("begins with an empty store where its group has begun")
+    void emptyAtTheStart() throws Exception {
+        append(0, 4);
+        coordinator.assign(grant(0, 7).setCommitted(3));
+
+        handler.handle(next(client.consumer("billing", TOPIC, config)));
+
+        assertEquals(List.of(3L), booked);
+    }
+
+    @Test
+    @DisplayName("refuses a store that is behind its group, and names the seek that goes on")
+    void behindTheGroup() throws Exception {
         append(0, 4);
         booked.add(0L);
         coordinator.assign(grant(0, 7).setCommitted(3));
         Consumer member = client.consumer("billing", TOPIC, config);
-        IdempotentHandler<List<Long>> strict = handler.strict();
-        String message = assertThrows(IllegalStateException.class, () -> strict.handle(next(member)))
+        String message = assertThrows(IllegalStateException.class, () -> handler.handle(next(member)))
                 .getMessage();
         assertTrue(message.endsWith("on purpose, seek to offset 3"), message);
 
         member.seek(FIRST, Position.offset(3));
-        strict.handle(next(member));
+        handler.handle(next(member));
 
         assertEquals(List.of(0L, 3L), booked);
     }

@@ -42,7 +42,8 @@ public final class Accounts implements AutoCloseable {
     public Accounts(QuorateClient client, String topic) {
         this.client = client;
         this.topic = topic;
-        this.writer = client.writer(topic, 0, ProducerConfig.DEFAULT);
+        // Each append names its offset, so a failed one leaves no gap, and the writer may go on after an outage.
+        this.writer = client.writer(topic, 0, ProducerConfig.DEFAULT.withStopAtFailure(false));
     }
 
     /** Books the money at most once. After an exception, send the same booking again, to any instance. */

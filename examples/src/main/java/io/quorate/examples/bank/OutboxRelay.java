@@ -37,7 +37,8 @@ public final class OutboxRelay implements AutoCloseable {
 
     public OutboxRelay(QuorateClient client, String topic, DataSource database) {
         this.database = database;
-        this.writer = client.writer(topic, 0, ProducerConfig.DEFAULT);
+        // Each append names its offset, so a failed one leaves no gap, and the writer may go on after an outage.
+        this.writer = client.writer(topic, 0, ProducerConfig.DEFAULT.withStopAtFailure(false));
     }
 
     /**

@@ -370,7 +370,11 @@ final class Application {
         boolean storesOutOfOrder = once.isPresent()
                 && setup.config().parallelism() > 1
                 && setup.config().checkpoints().isEmpty();
+        // The group's commit may be ahead of the store after a gap, a reset or a record that was given up.
+        boolean mayBeAhead = once.isPresent() && setup.config().checkpoints().isEmpty();
         return thrown instanceof Shutdown
+                || (thrown instanceof IllegalStateException && mayBeAhead && message.contains("skipped on purpose"))
+                || (thrown instanceof IllegalStateException && message.contains("the topic was just created again"))
                 || (thrown instanceof IllegalStateException && ending && message.endsWith("has been closed"))
                 || (thrown instanceof IllegalStateException && storesOutOfOrder && message.contains("withCheckpoints"));
     }

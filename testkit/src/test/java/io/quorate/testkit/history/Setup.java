@@ -55,7 +55,9 @@ record Setup(ConsumerConfig config, Style style, Set<Habit> habits) {
 
     /** A member that nothing keeps from reading to the end. */
     static Setup healthy(Group group) {
-        return new Setup(basis(group), group.transacts() ? Style.RUN_BATCHES : Style.RUN, Set.of());
+        ConsumerConfig config =
+                group.database().map(basis(group)::withCheckpoints).orElse(basis(group));
+        return new Setup(config, group.transacts() ? Style.RUN_BATCHES : Style.RUN, Set.of());
     }
 
     private static ConsumerConfig basis(Group group) {

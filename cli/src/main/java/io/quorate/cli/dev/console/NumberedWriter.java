@@ -58,7 +58,9 @@ final class NumberedWriter {
         this.client = client;
         this.recordsPerSecond = recordsPerSecond;
         this.ledger = new Ledger(client.admin().tail(TOPIC, 0).highWatermark());
-        this.producer = client.producer(TOPIC, ProducerConfig.DEFAULT.withPartition(0));
+        // It counts the failures of an outage, and shows when the cluster is back.
+        this.producer =
+                client.producer(TOPIC, ProducerConfig.DEFAULT.withPartition(0).withStopAtFailure(false));
     }
 
     /** Creates the topic if it is missing, and starts to write. */

@@ -7,6 +7,7 @@ import io.quorate.client.internal.checkpoint.CheckpointException;
 import io.quorate.client.internal.net.Failure;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Reads a failure together with its causes, since handlers and their libraries wrap exceptions. */
@@ -29,10 +30,17 @@ public final class Causes {
 
     /** Whether the library itself knows that every other record would fail in the same way. */
     static boolean hitEveryRecord(Throwable failure) {
+        return of(failure).anyMatch(CheckpointException.class::isInstance)
+                || stopOfProducer(failure).isPresent();
+    }
+
+    /** The refusal of a producer that has stopped at an earlier failure. */
+    public static Optional<QuorateException> stopOfProducer(Throwable failure) {
         return of(failure)
-                .anyMatch(cause -> cause instanceof CheckpointException
-                        || (cause instanceof QuorateException refusal
-                                && refusal.metadata().containsKey(Failure.PRODUCER_STOPPED)));
+                .filter(QuorateException.class::isInstance)
+                .map(QuorateException.class::cast)
+                .filter(refusal -> refusal.metadata().containsKey(Failure.PRODUCER_STOPPED))
+                .findFirst();
     }
 
     public static String describe(Throwable failure) {

@@ -5,6 +5,10 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.consumer.Progress;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.sends.Sends;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -35,6 +39,9 @@ public final class Claim {
         LOST
     }
 
+    /** The sends that the application has made for the records from this offset on. */
+    record Output(long offset, Sends sends) {}
+
     private final TopicPartition partition;
     private final long groupId;
     private final long token;
@@ -42,6 +49,9 @@ public final class Claim {
     private final BooleanSupplier leased;
     private final Freshness freshness = new Freshness();
     private final SeenGenerations generations = new SeenGenerations();
+    /** The output of processed records that is not known to be acknowledged, the oldest first. */
+    private final Deque<Output> outputs = new ArrayDeque<>();
+
     private volatile State state = State.OWNED;
     private volatile boolean deleted;
     private Optional<QuorateException> trouble = Optional.empty();
@@ -141,6 +151,40 @@ public final class Claim {
     /** The offset after the last record that the application is done with. */
     public synchronized long processedOffset() {
         return processed;
+    }
+
+    /** As {@link #processedOffset}, but not beyond a record whose output is under way or has failed. */
+    public synchronized long finishedOffset() {
+        dropAcknowledged();
+        long finished = processed;
+        for (Output output : outputs) {
+            finished = Math.min(finished, output.offset());
+        }
+        return finished;
+    }
+
+    /** The records that are delivered and not yet processed have this output. */
+    synchronized void addOutput(Sends sends) {
+        dropAcknowledged();
+        if (!sends.haveSucceeded()) {
+            outputs.add(new Output(processed, sends));
+        }
+    }
+
+    synchronized List<Output> outputs() {
+        dropAcknowledged();
+        return List.copyOf(outputs);
+    }
+
+    /** The records with failed output come again. */
+    synchronized void dropOutputs() {
+        outputs.clear();
+    }
+
+    private void dropAcknowledged() {
+        while (!outputs.isEmpty() && outputs.getFirst().sends().haveSucceeded()) {
+            outputs.removeFirst();
+        }
     }
 
     /** The start that is to be committed in every commit mode, because "latest" is elsewhere for the next owner. */

@@ -120,7 +120,7 @@ final class Cursor {
 
     void beginAtCommit(long offset, long lastGeneration) {
         moveTo(Position.offset(offset), lastGeneration, claim.sweptOffsetToResume(offset));
-        origin = new Origin(claim.withoutAborted(offset), false);
+        origin = new Origin(claim.withoutAborted(offset), false, false, lastGeneration == 0);
         commitGeneration = OptionalLong.of(lastGeneration);
     }
 
@@ -182,12 +182,6 @@ final class Cursor {
         gap = Optional.empty();
         claim.restartAt(offset);
         refetch(0);
-    }
-
-    /** As {@link #goBackTo}, and allows commits below the earlier ones. */
-    void goBackBelowCommit(long offset) {
-        goBackTo(offset);
-        parts.onLoop(claim::dropFloor);
     }
 
     /** Drops all records that are not processed, and fetches them again. */
@@ -314,7 +308,7 @@ final class Cursor {
     /** A group that goes on across a break is not told, so its handler must not trust an older checkpoint. */
     private Origin originOf(long generation) {
         return commitGeneration.isPresent() && Generations.haveBreakBetween(commitGeneration.getAsLong(), generation)
-                ? new Origin(origin.offset(), false, true)
+                ? new Origin(origin.offset(), false, true, origin.mayBeStart())
                 : origin;
     }
 

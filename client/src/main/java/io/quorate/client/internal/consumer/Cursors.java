@@ -69,6 +69,11 @@ final class Cursors {
         return !changed.isEmpty();
     }
 
+    /** Whether the changes take a partition away. */
+    boolean hasEndedClaims() {
+        return hasChanges() && changed.stream().anyMatch(claim -> claim.state() != Claim.State.OWNED);
+    }
+
     /**
      * Whether the changes have to wait for all handlers. A listener is promised that none runs. And a member that has
      * lost its partitions must not join anew while the handler still hangs that has cost it them.

@@ -10,6 +10,7 @@ import io.quorate.client.consumer.Consumer.ProducingHandler;
 import io.quorate.client.consumer.FailurePolicy;
 import io.quorate.client.internal.checkpoint.Overtaking;
 import io.quorate.client.internal.net.Durations;
+import io.quorate.client.internal.sends.Sends;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -229,9 +230,10 @@ final class Dispatcher {
         if (overtakes) {
             Overtaking.begin();
         }
+        Sends sends = Sends.watch();
         try {
             CompletionStage<?> produced = handler.handle(task.restored());
-            post(() -> onReturned(task, produced));
+            post(() -> onReturned(task, produced, sends));
         } catch (Throwable thrown) {
             if (!(thrown instanceof InterruptedException) && Causes.includeInterrupt(thrown)) {
                 // The handler has taken the interrupt from the thread, and the caller of run may not look for it.
@@ -240,6 +242,7 @@ final class Dispatcher {
             boolean byInterrupt = Thread.currentThread().isInterrupted() || thrown instanceof InterruptedException;
             post(() -> onThrown(task, thrown, byInterrupt));
         } finally {
+            sends.end();
             if (overtakes) {
                 Overtaking.end();
             }
@@ -247,17 +250,21 @@ final class Dispatcher {
     }
 
     @SuppressWarnings("ReferenceEquality") // only the constant is known to be complete
-    private void onReturned(Task task, CompletionStage<?> produced) {
+    private void onReturned(Task task, CompletionStage<?> produced, Sends sends) {
         leaveHandler(task);
         requireNonNull(produced, "the handler has returned null; return a completed future if it sends nothing");
-        if (produced == NOTHING) {
+        if (produced == NOTHING && sends.haveSucceeded()) {
             windows.finish(task);
             return;
         }
         if (!parts.finishesInOrder()) {
             windows.release(task);
         }
-        await(task, produced, () -> windows.finish(task), error -> onNotAcknowledged(task, error));
+        await(
+                task,
+                produced.thenCompose(_ -> sends.result()),
+                () -> windows.finish(task),
+                error -> onNotAcknowledged(task, error));
     }
 
     private void await(Task task, CompletionStage<?> stage, Runnable onDone, Consumer<Throwable> onError) {

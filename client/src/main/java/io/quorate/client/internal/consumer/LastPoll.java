@@ -2,8 +2,8 @@
 package io.quorate.client.internal.consumer;
 
 import io.quorate.client.consumer.ConsumedRecord;
+import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalLong;
 
 /**
  * The records of one poll, which transactions cover from the first to the last. Once a transaction has covered a part, only
@@ -14,12 +14,12 @@ final class LastPoll {
     /** Apart from the records, because the application may change their list, and their values take memory. */
     private final long[] offsets;
 
-    /** Which records the application has read from the poll's list, or has named. */
+    /** Which records the application has read from the poll's list. */
     private final boolean[] read;
 
     private int covered;
-    /** The index from which the application had read no record when the work of the covering transaction ended. */
-    private int firstUnread;
+    /** The index of the first record that the work of the open transaction must read. */
+    private int firstToRead;
 
     /** @param records at least one */
     LastPoll(Cursor cursor, List<ConsumedRecord> records) {
@@ -29,7 +29,6 @@ final class LastPoll {
             offsets[i] = records.get(i).offset();
         }
         this.read = new boolean[offsets.length];
-        this.firstUnread = offsets.length;
     }
 
     /** Returns the list for the application. */
@@ -56,7 +55,7 @@ final class LastPoll {
                         + record.partition() + ", but the last poll, of " + claim.partition() + ", " + next
                         + "; name each record once and in order, also those without output");
             }
-            read[at++] = true;
+            at++;
         }
     }
 
@@ -65,28 +64,28 @@ final class LastPoll {
         cursor.claim().onDelivered(covered == 0 ? offsets[0] : offsets[covered - 1] + 1);
     }
 
-    /** The work of a transaction that covers records has ended. Returns whether it covers some that are not read. */
-    boolean noteUnread() {
-        firstUnread = readUntil();
-        return firstUnread < covered;
-    }
-
     /**
-     * The offset of the first record that was committed unread, if the application has read on since. A transaction that has
-     * read no record was no step of a loop. It would get the same poll again, and repeat its output without end.
+     * A transaction begins that covers the rest without naming it. Earlier reads prove nothing about several records: a loop
+     * may have copied the list, and handle only the first one now.
      */
-    OptionalLong overtaken() {
-        return firstUnread > 0 && firstUnread < covered && firstUnread < readUntil()
-                ? OptionalLong.of(offsets[firstUnread])
-                : OptionalLong.empty();
+    void requireReading() {
+        firstToRead = covered;
+        if (offsets.length > 1) {
+            Arrays.fill(read, false);
+        }
     }
 
-    private int readUntil() {
-        int end = read.length;
-        while (end > 0 && !read[end - 1]) {
-            end--;
+    /** @throws IllegalStateException if the work has left out one of those records */
+    void checkRead() {
+        for (int at = firstToRead; at < read.length; at++) {
+            if (!read[at]) {
+                throw new IllegalStateException(
+                        "the transaction is aborted: it would commit " + describeFrom(firstToRead)
+                                + ", but its work has not read offset " + offsets[at]
+                                + " from the poll's list. Name the records"
+                                + " that it handles, with transact(consumer, records, work)");
+            }
         }
-        return end;
     }
 
     /** The records that no transaction has covered come again, if transactions have left some. */
@@ -94,10 +93,6 @@ final class LastPoll {
         if (cursor.claim().deliveredOffset() <= offsets[offsets.length - 1]) {
             cursor.refetch(0);
         }
-    }
-
-    String describeUnread() {
-        return describeFrom(firstUnread);
     }
 
     @Override

@@ -9,7 +9,7 @@ import java.util.RandomAccess;
 
 /**
  * The list of one poll, which notes the records that the application reads from it. The application may change the list.
- * All records count as read then, because their indexes have moved.
+ * Their indexes have moved then, so a change or a later read counts for all records.
  */
 final class PolledRecords extends AbstractList<ConsumedRecord> implements RandomAccess {
     private final List<ConsumedRecord> records;
@@ -28,6 +28,8 @@ final class PolledRecords extends AbstractList<ConsumedRecord> implements Random
         ConsumedRecord record = records.get(index);
         if (!changed) {
             read[index] = true;
+        } else if (!read[0]) {
+            Arrays.fill(read, true);
         }
         return record;
     }
@@ -61,7 +63,7 @@ final class PolledRecords extends AbstractList<ConsumedRecord> implements Random
     }
 
     private List<ConsumedRecord> toChange() {
-        if (!changed) {
+        if (!changed || !read[0]) {
             changed = true;
             Arrays.fill(read, true);
         }

@@ -49,6 +49,7 @@ public class PollingConsumer implements Consumer {
     private final Inbox inbox;
     private final Assigner assigner;
     private final Cursors cursors;
+    private final Outputs outputs;
     private final PollLimit limit;
     private final Function<String, Producer> producers;
     private final Set<TopicPartition> paused;
@@ -88,6 +89,7 @@ public class PollingConsumer implements Consumer {
         this.limit = new PollLimit(parts.config());
         this.left = loop.newFuture();
         this.cursors = new Cursors(parts, assigner, topics);
+        this.outputs = new Outputs(cursors, inbox);
     }
 
     /** Waits until the assigner works. Returns a future that tells when the consumer has been closed. */
@@ -142,6 +144,7 @@ public class PollingConsumer implements Consumer {
 
     private <E extends Exception> void dispatch(ProducingHandler<E> handler) throws E {
         finishCurrent();
+        finishOutput();
         Optional<DeadLetterWriter> deadLetters = parts.config()
                 .failurePolicy()
                 .flatMap(FailurePolicy::deadLetterTopic)
@@ -223,6 +226,7 @@ public class PollingConsumer implements Consumer {
                     finishCurrent();
                 }
             }
+            finishOutput();
         } finally {
             // A cursor is left if the handler has thrown.
             takeBackCurrent();
@@ -232,12 +236,40 @@ public class PollingConsumer implements Consumer {
 
     /** The records in the application's hands count as not delivered, so no later commit covers them. */
     private void takeBackCurrent() {
+        outputs.onTakenBack();
         current.ifPresent(input::onMoved);
         current.ifPresent(cursor -> cursor.refetch(0));
         current = Optional.empty();
     }
 
+    private void finishOutput() {
+        awaitOutput();
+        checkOutput();
+    }
+
+    private void checkOutput() {
+        Optional<QuorateException> failure = outputs.failure();
+        if (failure.isPresent()) {
+            // Earlier output may still succeed, and its records need not come again.
+            awaitOutput();
+            outputs.takeBack();
+            throw failure.get();
+        }
+    }
+
+    /** Each send ends within its delivery timeout. */
+    private void awaitOutput() {
+        OptionalLong deadline = closeByNanos;
+        outputs.await(deadline.isPresent() ? deadline.getAsLong() - loop.nanoTime() : Long.MAX_VALUE);
+    }
+
+    /** Completes when the sends for all delivered records are acknowledged. Any thread. */
+    public final CompletableFuture<Void> outputResult() {
+        return outputs.result();
+    }
+
     private void finishCurrent() {
+        current.ifPresent(cursor -> outputs.onProcessed(cursor.claim()));
         current.ifPresent(cursor -> cursor.claim().onProcessed());
         input.onPollFinished();
         current = Optional.empty();
@@ -264,6 +296,7 @@ public class PollingConsumer implements Consumer {
                             .claim()
                             .onDelivered(records.get(records.size() - 1).offset() + 1);
                     limit.onDelivered(turn.get().claim(), records);
+                    outputs.onDelivered();
                     return watched;
                 }
                 continue;
@@ -283,6 +316,11 @@ public class PollingConsumer implements Consumer {
         checkNotInterrupted();
         // Read first, so that the listener hears of the changes that came with the failure.
         Optional<QuorateException> failure = inbox.failure();
+        if (cursors.hasEndedClaims()) {
+            // Otherwise the next owner would repeat the records whose output is under way.
+            awaitOutput();
+        }
+        checkOutput();
         cursors.update(this);
         if (failure.isPresent()) {
             throw failure.get();
@@ -590,6 +628,7 @@ public class PollingConsumer implements Consumer {
             if (idle) {
                 inbox.setBusySince(OptionalLong.of(loop.nanoTime()));
                 takeBackCurrent();
+                awaitOutput();
                 cursors.giveUpAll(this);
             }
         } finally {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.consumer;
 
-import io.quorate.client.QuorateException;
-import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.TopicPartition;
 import java.util.Collection;
@@ -10,8 +8,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,10 +15,8 @@ import org.slf4j.LoggerFactory;
  * Knows which records of a consumer belong to the open transaction. It keeps other commits from covering them, and takes
  * them back after an abort. Polling thread only.
  *
- * <p>A transaction that names no records commits its whole poll, also the records that the application has not read from
- * the poll's list. That is right for an application that only counts them, and wrong for a loop with a transaction for each
- * record. The two look alike until the loop's second transaction. So the first transaction only warns, and the second one
- * is refused and takes the unread records back.
+ * <p>A transaction that names no records commits its whole poll. That would lose records in a loop with a transaction for
+ * each of them. So it is refused unless its work has read all records from the poll's list.
  */
 public final class TransactionInput {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionInput.class);
@@ -41,9 +35,6 @@ public final class TransactionInput {
 
     /** Whether the application has named the records of the open transaction. */
     private boolean named;
-
-    /** Whether the warning of unread records was logged. A correct application may have them in each poll. */
-    private boolean hasWarned;
 
     /** Empty if the poll had no records, or the consumer has moved since. */
     private Optional<LastPoll> lastPoll = Optional.empty();
@@ -65,7 +56,10 @@ public final class TransactionInput {
 
     /** The open transaction covers all records that were delivered, and those of its own polls. */
     public void coverAll() {
-        lastPoll.ifPresent(poll -> cover(poll, poll.uncovered()));
+        lastPoll.ifPresent(poll -> {
+            poll.requireReading();
+            cover(poll, poll.uncovered());
+        });
     }
 
     /** The open transaction covers these records of the last poll, and no later ones. */
@@ -124,67 +118,22 @@ public final class TransactionInput {
         }
     }
 
-    /**
-     * Returns the offsets that the transaction must commit.
-     *
-     * @param commit commits outside of the transaction, and waits for the answer
-     */
-    public Map<Claim, Long> offsets(boolean hasOutput, Consumer<Checkpoint> commit) {
+    /** Returns the offsets that the transaction must commit. */
+    public Map<Claim, Long> offsets(boolean hasOutput) {
         if (takenBack && hasOutput) {
             throw new IllegalStateException(
                     "the consumer has gone back after an abort, and delivers those records again;"
                             + " poll before you repeat the work, or their output would be written twice");
         }
         if (hasOutput && isSecond()) {
-            throw refuseSecond(commit);
+            throw new IllegalStateException(describeSecond());
         }
-        lastPoll.filter(poll -> starts.containsKey(poll.cursor())).ifPresent(this::noteUnread);
+        lastPoll.filter(poll -> !named && starts.containsKey(poll.cursor())).ifPresent(LastPoll::checkRead);
         Map<Claim, Long> offsets = new HashMap<>();
         starts.keySet()
                 .forEach(cursor -> offsets.put(cursor.claim(), cursor.claim().deliveredOffset()));
         offsets.values().removeIf(offset -> offset == Claim.NONE);
         return offsets;
-    }
-
-    private void noteUnread(LastPoll poll) {
-        if (poll.noteUnread() && !hasWarned) {
-            hasWarned = true;
-            LOG.warn(
-                    "a transaction commits {}, which the application has not read. To commit a part of a poll, use"
-                            + " transact(consumer, records, work). This consumer warns only once",
-                    poll.describeUnread());
-        }
-    }
-
-    private IllegalStateException refuseSecond(Consumer<Checkpoint> commit) {
-        OptionalLong overtaken = lastPoll.map(LastPoll::overtaken).orElse(OptionalLong.empty());
-        if (overtaken.isEmpty()) {
-            return new IllegalStateException(describeSecond());
-        }
-        LastPoll poll = lastPoll.orElseThrow();
-        String outcome;
-        try {
-            takeBack(poll.cursor(), overtaken.getAsLong(), commit);
-            outcome = "so these come again";
-        } catch (QuorateException failure) {
-            outcome = "and only this consumer is sure to deliver these again, because the group's commit could not be"
-                    + " lowered (" + failure.getMessage() + ")";
-        }
-        String text =
-                "an earlier transaction has committed all records of the last poll (" + poll + "). The application"
-                        + " had not read " + poll.describeUnread() + " by then, " + outcome
-                        + "; if other records lack their output, reset the group's offsets. " + NAME_THE_RECORDS;
-        LOG.error("a transaction is refused: {}", text);
-        return new IllegalStateException(text);
-    }
-
-    /** Lowers the group's commit at once, because the refusal may end the application. */
-    private void takeBack(Cursor cursor, long offset, Consumer<Checkpoint> commit) {
-        spent = false;
-        takenBack = true;
-        onMoved(cursor);
-        cursor.goBackBelowCommit(offset);
-        commit.accept(new Checkpoint(cursor.claim().partition(), cursor.claim().groupId(), offset));
     }
 
     /** The application may take the failure for a passing one, and wait for records that do not come again. */
@@ -201,8 +150,7 @@ public final class TransactionInput {
     private String describeSecond() {
         return "an earlier transaction has committed all records of the last poll"
                 + lastPoll.map(poll -> " (" + poll + ")").orElse("")
-                + ", so this one could not repeat them after an abort; if some lack their output, reset the group's"
-                + " offsets. " + NAME_THE_RECORDS;
+                + ", so this one could not repeat them after an abort. " + NAME_THE_RECORDS;
     }
 
     /** A partition of the transaction that the consumer has given up. Its next owner repeats the records. */

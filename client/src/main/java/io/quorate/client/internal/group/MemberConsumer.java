@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Function;
 
 /** Adds commits and fencing tokens to a consumer whose partitions come from a group. */
@@ -49,7 +50,23 @@ final class MemberConsumer extends PollingConsumer implements GroupConsumer {
         Map<Claim, Long> offsets = new HashMap<>();
         claims().forEach(claim -> offsets.put(claim, claim.outsideTransaction(claim::deliveredOffset)));
         offsets.values().removeIf(offset -> offset == Claim.NONE);
-        return group.commit(offsets);
+        return commitAfterOutput(offsets);
+    }
+
+    private CompletableFuture<Void> commitAfterOutput(Map<Claim, Long> offsets) {
+        CompletableFuture<Void> output = outputResult();
+        if (output.state() == Future.State.SUCCESS) {
+            return group.commit(offsets);
+        }
+        CompletableFuture<Void> done = loop.newFuture();
+        output.thenCompose(_ -> group.commit(offsets)).whenComplete((_, error) -> {
+            if (error == null) {
+                done.complete(null);
+            } else {
+                done.completeExceptionally(error);
+            }
+        });
+        return done;
     }
 
     @Override
@@ -70,7 +87,7 @@ final class MemberConsumer extends PollingConsumer implements GroupConsumer {
         }
         offsets.replaceAll((claim, offset) -> claim.outsideTransaction(() -> offset));
         offsets.values().removeIf(offset -> offset == Claim.NONE);
-        return group.commit(offsets);
+        return commitAfterOutput(offsets);
     }
 
     TransactionalOffsets joinTransaction() {

@@ -338,7 +338,7 @@ final class Membership implements JoinStream.Listener {
         Map<Claim, Long> offsets = new HashMap<>();
         for (Claim claim : claims) {
             long offset = claim.outsideTransaction(() -> {
-                long processed = automatic ? claim.processedOffset() : Claim.NONE;
+                long processed = automatic ? claim.finishedOffset() : Claim.NONE;
                 return processed != Claim.NONE ? processed : claim.pinnedOffset();
             });
             if (offset != Claim.NONE) {

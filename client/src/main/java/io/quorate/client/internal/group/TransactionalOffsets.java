@@ -45,11 +45,11 @@ public final class TransactionalOffsets {
     public CompletableFuture<Boolean> stage(CommitInTransactionRequest transaction, boolean hasOutput) {
         consumer.withInput(input -> {
             givenUp = input.givenUp();
-            offsets = input.offsets(hasOutput, checkpoint -> consumer.commit(List.of(checkpoint)));
+            offsets = input.offsets(hasOutput);
         });
         return givenUp.isPresent()
                 ? CompletableFuture.failedFuture(Membership.notOwner(givenUp.get()))
-                : group.stage(offsets, transaction);
+                : consumer.outputResult().thenCompose(_ -> group.stage(offsets, transaction));
     }
 
     public void onFailedWithOutput() {

@@ -18,24 +18,24 @@ public class LoopFuture<T> extends CompletableFuture<T> {
     }
 
     @Override
-    public final <U> CompletableFuture<U> newIncompleteFuture() {
+    public <U> CompletableFuture<U> newIncompleteFuture() {
         return new LoopFuture<>(loop);
     }
 
     @Override
-    public final T join() {
+    public T join() {
         checkMayWait();
         return super.join();
     }
 
     @Override
-    public final T get() throws InterruptedException, ExecutionException {
+    public T get() throws InterruptedException, ExecutionException {
         checkMayWait();
         return super.get();
     }
 
     @Override
-    public final T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+    public T get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
         if (timeout > 0) {
             checkMayWait();
         }

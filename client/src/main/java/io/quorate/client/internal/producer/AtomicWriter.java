@@ -56,9 +56,8 @@ public final class AtomicWriter implements PartitionWriter {
         if (records.isEmpty()) {
             throw new IllegalArgumentException("the list of records is empty; an append needs at least one");
         }
-        FutureCallback future = new FutureCallback(producer.loop());
-        producer.sendWhole(List.copyOf(records), expectedNextOffset, future);
-        return future;
+        List<LogRecord> copy = List.copyOf(records);
+        return producer.withFuture(callback -> producer.sendWhole(copy, expectedNextOffset, callback));
     }
 
     @Override

@@ -15,6 +15,9 @@ import io.quorate.client.internal.net.Futures;
 import io.quorate.client.internal.net.LoopTasks;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.TopicWatch;
+import io.quorate.client.internal.sends.Failures;
+import io.quorate.client.internal.sends.SendFuture;
+import io.quorate.client.internal.sends.Sends;
 import io.quorate.client.internal.session.AppendSessions;
 import io.quorate.v1.Topic;
 import io.quorate.wire.Partitioner;
@@ -48,6 +51,8 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
     private final ProducerConfig config;
     private final ProducerScope scope;
     private final BufferBudget budget;
+    /** The failures that no caller has seen. A flush or the close reports them. */
+    private final Failures unseen = new Failures();
     /** The group id of partition 0, which distinguishes this topic from another one of its name. */
     private final long groupId;
 
@@ -92,7 +97,7 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
                 format,
                 new KeySpread(description.partitions().size()),
                 budget,
-                new DeliveryReports(cluster, topic, budget, firstFailure),
+                new DeliveryReports(cluster, topic, budget, firstFailure, unseen),
                 firstFailure,
                 new Beat(tasks, config.deliveryTimeout()),
                 transactionalId);
@@ -121,14 +126,19 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
 
     @Override
     public CompletableFuture<AppendResult> send(LogRecord record) {
-        FutureCallback future = new FutureCallback(loop);
-        send(record, future);
-        return future;
+        return withFuture(callback -> send(config.partition(), record, callback));
+    }
+
+    /** A stopped producer throws here. A caller that ignores its futures would otherwise lose all further records. */
+    CompletableFuture<AppendResult> withFuture(Consumer<Callback> send) {
+        checkOpen();
+        scope.firstFailure().throwIfStopped();
+        return SendFuture.of(loop, unseen, send);
     }
 
     @Override
     public void send(LogRecord record, Callback callback) {
-        send(config.partition(), record, callback);
+        Sends.include(watched -> send(config.partition(), record, watched), callback);
     }
 
     /** @param partition must exist; empty lets the record's key decide */
@@ -274,6 +284,18 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
     public void flush() {
         checkOpen();
         loop.await(flushAll());
+        throwUnseen();
+    }
+
+    private Optional<QuorateException> takeUnseen() {
+        return unseen.take("to topic '" + topic + "'");
+    }
+
+    private void throwUnseen() {
+        Optional<QuorateException> failure = takeUnseen();
+        if (failure.isPresent()) {
+            throw failure.get();
+        }
     }
 
     private CompletableFuture<Void> flushAll() {
@@ -317,14 +339,17 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
         }
         String leftovers = ended.join();
         if (!leftovers.isEmpty()) {
-            throw new QuorateException(
+            QuorateException late = new QuorateException(
                     "DEADLINE_EXCEEDED",
                     "closed after " + Durations.millis(timeout) + " ms; not acknowledged: " + leftovers
                             + ". Their callbacks say what is known of each",
                     true,
                     Outcome.UNKNOWN,
                     null);
+            takeUnseen().ifPresent(late::addSuppressed);
+            throw late;
         }
+        throwUnseen();
     }
 
     private void settleAll(long deadlineNanos) {

@@ -7,6 +7,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.internal.route.Cluster;
 import io.quorate.client.internal.route.Outage;
+import io.quorate.client.internal.sends.Failures;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,8 +20,10 @@ final class DeliveryReports {
     private final String topic;
     private final BufferBudget budget;
     private final FirstFailure firstFailure;
+    private final Failures unseen;
 
-    DeliveryReports(Cluster cluster, String topic, BufferBudget budget, FirstFailure firstFailure) {
+    DeliveryReports(Cluster cluster, String topic, BufferBudget budget, FirstFailure firstFailure, Failures unseen) {
+        this.unseen = unseen;
         this.firstFailure = firstFailure;
         this.cluster = cluster;
         this.topic = topic;
@@ -94,6 +97,10 @@ final class DeliveryReports {
             // Errors are caught too: the other records of the batch, and callers that wait in flush, still need their
             // result.
             LOG.warn("a callback of the producer for topic {} has thrown an exception", topic, e);
+            if (error != null) {
+                // The callback may have taken the result for granted.
+                unseen.add(error);
+            }
         }
     }
 }

@@ -3,8 +3,10 @@ package io.quorate.client.internal.producer;
 
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.internal.net.Failure;
+import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -27,20 +29,32 @@ final class FirstFailure {
 
     /** A batch has failed. The records that the producer holds may be later ones. Loop only. */
     void onFailed(QuorateException cause) {
-        if (stops && ofUnsentRecords == null) {
+        // A conflict is the answer that a conditional append asks for.
+        if (stops && ofUnsentRecords == null && cause.kind() != Kind.OFFSET_CONFLICT) {
             ofUnsentRecords = behind(cause);
             ofNewRecords = ofUnsentRecords;
         }
     }
 
+    /** Throws a new exception each time, because callers add others to it. */
+    void throwIfStopped() {
+        QuorateException stop = ofNewRecords;
+        if (stop != null && stop.getCause() instanceof QuorateException cause) {
+            throw behind(cause);
+        }
+    }
+
     private static QuorateException behind(QuorateException cause) {
+        Map<String, String> metadata = new HashMap<>(cause.metadata());
+        metadata.put(Failure.PRODUCER_STOPPED, "true");
         return new QuorateException(
                 cause.reason(),
-                "not sent, because the producer has stopped at a failure: " + cause.getMessage(),
+                "not sent, because the producer has stopped at a failure: " + cause.getMessage()
+                        + ". Open a new producer, or use ProducerConfig.withStopAtFailure(false) if the log may lack records",
                 false,
                 Outcome.NOT_APPLIED,
                 cause,
-                Map.of(Failure.PRODUCER_STOPPED, "true"),
+                metadata,
                 null);
     }
 

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.client.internal.queue;
 
+import io.quorate.client.QuorateException;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.internal.consumer.Causes;
 import io.quorate.client.internal.net.Durations;
+import io.quorate.client.internal.net.Futures;
 import io.quorate.client.internal.route.TopicValues;
+import io.quorate.client.internal.sends.Sends;
 import io.quorate.client.queue.Job;
 import io.quorate.client.queue.Worker;
 import io.quorate.v1.QueueRecord;
@@ -51,7 +54,12 @@ final class Delivery implements Job {
                 record.getAppendTimeMs());
     }
 
-    /** Calls the handler on this thread, unless the job is cancelled. Afterwards the {@link #verdict} is final. */
+    /**
+     * Calls the handler on this thread, unless the job is cancelled, and waits for its sends. Afterwards the
+     * {@link #verdict} is final.
+     *
+     * @throws QuorateException if the handler's producer has stopped, so that every further job would fail too
+     */
     void handleWith(Worker.Handler handler) {
         synchronized (lock) {
             if (cancelled) {
@@ -60,10 +68,20 @@ final class Delivery implements Job {
             thread = Thread.currentThread();
         }
         boolean hasReturned = false;
+        Sends sends = Sends.watch();
         try {
             handler.handle(this);
+            sends.end();
+            if (verdict().equals(Verdict.ACCEPT) && !sends.haveSucceeded()) {
+                Futures.await(sends.result(), Long.MAX_VALUE);
+            }
             hasReturned = true;
         } catch (Throwable failure) {
+            Optional<QuorateException> stop = Causes.stopOfProducer(failure);
+            if (stop.isPresent()) {
+                handBack();
+                throw stop.get();
+            }
             if (verdict().equals(Verdict.ACCEPT)) {
                 release(Causes.describe(failure));
                 LOG.warn("delivery {} of {} has failed", deliveries, this, failure);
@@ -72,6 +90,7 @@ final class Delivery implements Job {
                 throw error;
             }
         } finally {
+            sends.end();
             synchronized (lock) {
                 // Describing the failure can fail too, for example on a full heap.
                 if (!hasReturned && verdict.outcome() == Outcome.ACCEPTED) {

@@ -3,6 +3,7 @@ package io.quorate.client.internal.queue;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Outcome;
 import io.quorate.client.internal.net.Backoff;
 import io.quorate.client.internal.net.ClientLoop;
@@ -250,7 +251,7 @@ final class WorkerRun {
         threads.execute(() -> {
             try {
                 job.handleWith(work);
-            } catch (Error error) {
+            } catch (QuorateException | Error error) {
                 post(() -> fail(error));
             } finally {
                 post(() -> onHandled(job));
