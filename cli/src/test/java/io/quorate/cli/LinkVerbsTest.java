@@ -165,8 +165,9 @@ class LinkVerbsTest {
                 .addPartitionsBuilder()
                 .setSourceNextOffset(-1);
         assertSays("copied until  not known", run("describe old").out());
+        assertSays("progress      not known", run("describe old").out());
         assertSays(
-                "\"copiedUntil\":null,\"uncoveredTopics\":0,\"offsetsBehind\":0,\"remainingMs\":null",
+                "\"copiedUntil\":null,\"uncoveredTopics\":0,\"offsetsBehind\":null,\"remainingMs\":null",
                 run("list -o json").out());
 
         link.setCopiedUntilMs(1_000).setOffsetsBehind(7).setRemainingMs(300_000).addTroubles(HOSTILE);
@@ -174,7 +175,7 @@ class LinkVerbsTest {
 
         assertSays("1 topic unknown, 1 topic following", shown);
         assertSays("1970-01-01T00:00:01Z (", shown);
-        assertSays("7 offsets behind, as far as the ends are known; about 5 min left", shown);
+        assertSays("7 offsets behind; about 5 min left", shown);
         assertSays(SHOWN, shown);
         assertSays("orders\tfollowing\t1\t7\nnewer\tunknown\t1\t?\n", shown);
         assertSays(

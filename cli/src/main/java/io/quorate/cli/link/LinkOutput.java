@@ -108,14 +108,18 @@ final class LinkOutput {
 
     private static String progress(LinkInfo link) {
         if (link.offsetsBehind().isEmpty()) {
-            return "the promotion has ended the copying";
+            return !link.topics().isEmpty() && link.topics().stream().allMatch(LinkOutput::isPromoted)
+                    ? "the promotion has ended the copying"
+                    : "not known";
         }
-        boolean known = link.topics().stream().allMatch(topic -> behind(topic).isPresent());
         return Confirmation.count(link.offsetsBehind().getAsLong(), "offset") + " behind"
-                + (known ? "" : ", as far as the ends are known")
                 + link.remaining()
                         .map(left -> "; about " + Durations.age(left.toMillis()) + " left")
                         .orElse("");
+    }
+
+    private static boolean isPromoted(LinkInfo.Topic topic) {
+        return topic.state() == LinkInfo.State.PROMOTING || topic.state() == LinkInfo.State.PROMOTED;
     }
 
     static Table topics(LinkInfo link) {
@@ -125,7 +129,7 @@ final class LinkOutput {
                         topic.name(),
                         topic.state(),
                         topic.partitions().size(),
-                        topic.state() == LinkInfo.State.PROMOTING || topic.state() == LinkInfo.State.PROMOTED
+                        isPromoted(topic)
                                 ? "-"
                                 : behind(topic).map(String::valueOf).orElse("?")));
         return table;

@@ -147,8 +147,8 @@ public final class LinkInfo {
     }
 
     /**
-     * The offsets of the source that are not copied yet, as far as they are known. It is empty once all topics are PROMOTING or
-     * PROMOTED, because nobody knows what a forced promotion has lost.
+     * The offsets of the source that are not copied yet. It is empty unless both ends of each partition are known. It is also empty once
+     * all topics are PROMOTING or PROMOTED, because nobody knows what a forced promotion has lost.
      */
     public OptionalLong offsetsBehind() {
         return offsetsBehind;

@@ -52,11 +52,11 @@ const copiedUntil = described => (isKnown(described) ? ago(age(described)) : 'no
 /** @param {Link} described */
 const exception = ({uncoveredTopics}) => (uncoveredTopics > 0 ? `; not for ${plural(uncoveredTopics, 'topic')} copying or halted` : '');
 
-/** After a forced promotion, 0 would pass for a complete copy. @param {Link} described */
-const offsetsBehind = described => (described.copyingEnded ? none : count(described.offsetsBehind));
+/** @param {Link} described */
+const offsetsBehind = described => (described.offsetsBehind === undefined ? none : count(described.offsetsBehind));
 
 /** @param {Link} described */
-const timeLeft = ({remainingMs}) => (remainingMs === '0' ? none : `about ${duration(remainingMs)}`);
+const timeLeft = ({remainingMs}) => (remainingMs === undefined ? none : `about ${duration(remainingMs)}`);
 
 /** @param {Link} described */
 const state = described => (described.troubles.length > 0 ? status('warn', plural(described.troubles.length, 'trouble'))
@@ -95,11 +95,10 @@ function linkScreen(name) {
 /** @param {Link} described */
 function progress(described) {
   const copying = described.topics.filter(topic => topic.state === 'STATE_COPYING').length;
-  const lacksEnds = described.topics.some(topic => isCopied(topic) && behind(topic) === undefined);
   return figures([
     {label: 'Copied until', value: copiedUntil(described), note: isKnown(described) ? `${moment(described.copiedUntilMs)}${exception(described)}` : '', tone: isLate(described) ? 'warn' : undefined},
     {label: 'Topics in their first copy', value: html`${count(copying)}<small>of ${count(described.topics.length)}</small>`},
-    {label: 'Offsets behind', value: offsetsBehind(described), note: lacksEnds ? 'as far as the ends are known' : ''},
+    {label: 'Offsets behind', value: offsetsBehind(described)},
     {label: 'Time left', value: timeLeft(described), note: 'at the recent rate'},
   ]);
 }

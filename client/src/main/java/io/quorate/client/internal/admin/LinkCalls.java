@@ -252,7 +252,7 @@ public final class LinkCalls implements Links {
                         .map(Instant::ofEpochMilli),
                 link.getUncoveredTopics(),
                 link.getTroublesList(),
-                link.getCopyingEnded() ? OptionalLong.empty() : OptionalLong.of(link.getOffsetsBehind()),
+                link.hasOffsetsBehind() ? OptionalLong.of(link.getOffsetsBehind()) : OptionalLong.empty(),
                 Optional.of(link.getRemainingMs()).filter(millis -> millis > 0).map(Duration::ofMillis),
                 link.getGroups(),
                 link.getTopicsList().stream().map(LinkCalls::topic).toList());

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -148,8 +149,8 @@ final class LinkStatus {
                 .forEach(copy -> silent.put(copy.groupId(), silentSinceMillis.getOrDefault(copy.groupId(), nowMillis)));
         silentSinceMillis = silent;
         long passedMillis = nowMillis - sampledMillis;
-        if (passedMillis >= RATE_MILLIS && source.isPresent()) {
-            long behind = behind(copied);
+        if (passedMillis >= RATE_MILLIS && behind(copied).isPresent()) {
+            long behind = behind(copied).getAsLong();
             offsetsPerMilli = sampledMillis > 0 ? Math.max(0, sampledBehind - behind) / (double) passedMillis : 0;
             sampledMillis = nowMillis;
             sampledBehind = behind;
@@ -197,15 +198,35 @@ final class LinkStatus {
         return source.flatMap(known -> known.knownEnds(copy.partition()));
     }
 
-    private long behind(List<StoredLinkedTopic> copied) {
-        return copied.stream()
-                .flatMap(topic -> copies.of(topic).stream())
-                .filter(copy -> copy.report().isPresent())
-                .mapToLong(copy -> endsOf(copy)
-                        .map(ends ->
-                                Math.max(0, ends.highWatermark() - Math.max(ends.startOffset(), copy.nextOffset())))
-                        .orElse(0L))
-                .sum();
+    /** Empty while the source does not answer, because it may have got any number of records since. */
+    private Optional<Ends> presentEnds(StoredLinkedTopic topic, Copies.Copy copy) {
+        return source.filter(known -> sourceTrouble.isEmpty() && copy.report().isPresent())
+                .flatMap(known -> known.topic(topic))
+                .flatMap(same -> endsOf(copy));
+    }
+
+    /** Empty unless both ends of each partition are known. */
+    private OptionalLong behind(List<StoredLinkedTopic> copied) {
+        if (source.isEmpty() || sourceTrouble.isPresent() || syncTrouble.isPresent()) {
+            return OptionalLong.empty();
+        }
+        long sum = 0;
+        for (StoredLinkedTopic topic : copied) {
+            List<Copies.Copy> own = copies.of(topic);
+            if (source.flatMap(known -> known.topic(topic))
+                    .filter(found -> found.partitions().size() == own.size())
+                    .isEmpty()) {
+                return OptionalLong.empty();
+            }
+            for (Copies.Copy copy : own) {
+                Ends ends = presentEnds(topic, copy).orElse(null);
+                if (ends == null) {
+                    return OptionalLong.empty();
+                }
+                sum += Math.max(0, ends.highWatermark() - Math.max(ends.startOffset(), copy.nextOffset()));
+            }
+        }
+        return OptionalLong.of(sum);
     }
 
     LinkDescription describe(StoredLink link, List<StoredLinkedTopic> topics) {
@@ -227,7 +248,6 @@ final class LinkStatus {
         Stream.of(problems, groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
         List<StoredLinkedTopic> copied =
                 topics.stream().filter(LinkTable::isCopied).toList();
-        long behind = behind(copied);
         boolean isOver = copied.isEmpty() && !topics.isEmpty();
         LinkDescription.Builder description = LinkDescription.newBuilder()
                 .setName(link.getName())
@@ -242,9 +262,13 @@ final class LinkStatus {
                 .setCopiedRevision(link.getCopiedRevision())
                 .setCopiedUntilMs(copiedUntil(topics, isOver))
                 .setCopyingEnded(isOver)
-                .setOffsetsBehind(behind)
-                .setRemainingMs(offsetsPerMilli > 0 ? (long) (behind / offsetsPerMilli) : 0)
                 .setGroups(groups);
+        if (!isOver && missing.isEmpty()) {
+            behind(copied).ifPresent(description::setOffsetsBehind);
+        }
+        if (description.getOffsetsBehind() > 0 && offsetsPerMilli > 0) {
+            description.setRemainingMs((long) (description.getOffsetsBehind() / offsetsPerMilli));
+        }
         topics.forEach(topic -> description.addTopics(describe(topic, link.getFenced(), troubles)));
         long uncovered = description.getTopicsList().stream()
                 .map(LinkedTopic::getState)
@@ -292,7 +316,7 @@ final class LinkStatus {
                         .addPartitionsBuilder()
                         .addAllKept(kept)
                         .setNextOffset(copy.nextOffset())
-                        .setSourceNextOffset(copy.report().isPresent() ? sourceEnd : -1);
+                        .setSourceNextOffset(presentEnds(topic, copy).map(Ends::highWatermark).orElse(-1L));
                 troubleOf(copy).ifPresent(why -> troubles.add(copy.partition(), why));
                 copy.report()
                         .filter(report -> report.missedOffsets() > 0)

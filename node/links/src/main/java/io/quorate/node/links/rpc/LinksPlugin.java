@@ -76,8 +76,8 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                                 link -> link.getCopiedUntilMs() / 1e3),
                         gauge(
                                 "quorate_link_offsets_behind",
-                                "The offsets that the source of a link has, and that are not copied yet. Only the metadata leader has it.",
-                                links,
+                                "The offsets that the source of a link has, and that are not copied yet. Only the metadata leader has it, and only while it knows the ends of all partitions on both sides.",
+                                links.stream().filter(LinkDescription::hasOffsetsBehind).toList(),
                                 LinkDescription::getOffsetsBehind),
                         gauge(
                                 "quorate_link_halted_topics",

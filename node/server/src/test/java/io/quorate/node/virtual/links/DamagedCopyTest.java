@@ -281,6 +281,7 @@ class DamagedCopyTest {
         LinkDescription link = linked.awaitTrouble("has not reported");
 
         assertEquals(-1, link.getTopics(0).getPartitions(0).getSourceNextOffset());
+        assertFalse(link.hasOffsetsBehind());
     }
 
     @Test

@@ -142,6 +142,27 @@ class LinkTest {
     }
 
     @Test
+    @DisplayName("tells no lag while an end is not known, nor after a forced promotion")
+    void unknownLag() {
+        linked.follow();
+        assertTrue(linked.describe().hasOffsetsBehind());
+
+        orders.hasLeader = false;
+        linked.await("no lag without the source's end", link -> !link.hasOffsetsBehind());
+        orders.hasLeader = true;
+        linked.await("the lag", LinkDescription::hasOffsetsBehind);
+
+        source.isDown = true;
+        LinkDescription cut = linked.await("no lag without the source", link -> !link.hasOffsetsBehind());
+        assertEquals(-1, cut.getTopics(0).getPartitions(0).getSourceNextOffset());
+
+        linked.promote(request -> request.setForce(true));
+        source.isDown = false;
+        cluster.run(3_000);
+        assertFalse(linked.describe().hasOffsetsBehind());
+    }
+
+    @Test
     @DisplayName("lists all that would not fit, and creates nothing then")
     void listsProblems() {
         cluster.topic("orders");
