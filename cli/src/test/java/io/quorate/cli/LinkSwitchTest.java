@@ -503,12 +503,13 @@ class LinkSwitchTest {
     }
 
     @Test
-    @DisplayName("the dry run of a link warns of the source's queues")
+    @DisplayName("a promotion has the source's queues, and the dry run of a link says that they lack their progress")
     void queues() {
         ok(east, "queue create mail orders");
         ok(west, "link promote dr");
         ok(west, "link delete dr");
 
+        ok(west, "queue describe mail");
         assertSays(
                 "the source has 1, such as \"mail\"",
                 at(west).run("link", "create", "dr", "--all-topics", "--dry-run")

@@ -299,7 +299,7 @@ class KafkaSourceTest {
     }
 
     @Test
-    @DisplayName("leave out share groups")
+    @DisplayName("tell share groups as queues with their own settings, and not as consumer groups")
     void shareGroups() throws Exception {
         create("jobs", 1, Map.of());
         try (KafkaShareConsumer<String, String> worker = new KafkaShareConsumer<>(
@@ -316,7 +316,20 @@ class KafkaSourceTest {
 
             Await.until("no group has an offset", Await.HANG, () -> value(source.groups("jobs"))
                     .isEmpty());
+            Map.Entry<String, String> lock = Map.entry("share.record.lock.duration.ms", "20000");
+            kafka.admin()
+                    .incrementalAlterConfigs(Map.of(
+                            new ConfigResource(ConfigResource.Type.GROUP, "workers"),
+                            List.of(new AlterConfigOp(
+                                    new ConfigEntry(lock.getKey(), lock.getValue()), AlterConfigOp.OpType.SET))))
+                    .all()
+                    .get();
+            List<SourceCalls.Queue> workers =
+                    List.of(new SourceCalls.Queue("workers", Set.of("jobs"), Map.ofEntries(lock)));
+            Await.until("the share group is a queue", Await.HANG, () -> source.queues("jobs")
+                    .equals(new Result.Ok<>(workers)));
         }
+        assertEquals(List.of(), value(source.queues("another")));
     }
 
     @Test

@@ -121,6 +121,10 @@ final class OpenSource implements AutoCloseable {
         return await(answer -> calls.readGroups(Set.of(topics), answer));
     }
 
+    Result<List<SourceCalls.Queue>> queues(String... topics) {
+        return await(answer -> calls.readQueues(Set.of(topics), answer));
+    }
+
     Result<SourceCalls.Access> access(Payload knownDigest) {
         return await(answer -> calls.readAccess(knownDigest, answer));
     }

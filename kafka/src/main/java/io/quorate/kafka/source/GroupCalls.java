@@ -81,7 +81,9 @@ final class GroupCalls {
     private final Set<String> topics;
     private final AnswerSize size = new AnswerSize("the groups and their offsets");
     private final Map<String, Listed> listed = new TreeMap<>();
-    private final Set<String> shareGroups = new TreeSet<>();
+    
+    /** The broker of each. */
+    private final Map<String, Integer> shareGroups = new TreeMap<>();
 
     /** By group: those of the topics that its members read. A group is missing if the source has not told. */
     private final Map<String, Set<String>> subscribed = new TreeMap<>();
@@ -111,10 +113,11 @@ final class GroupCalls {
                 .thenApply(done -> List.copyOf(found.values()));
     }
 
-    CompletableFuture<Set<String>> listShareGroups() {
+    /** Answers with the broker of each. */
+    CompletableFuture<Map<String, Integer>> listShareGroups() {
         return new TopicCalls(connections, brokers, deadlineNanos)
                 .describe(Optional.of(Set.of(OFFSETS_TOPIC)))
-                .thenCompose(source -> list(source.brokers()))
+                .thenCompose(this::listSurely)
                 .thenApply(done -> shareGroups);
     }
 
@@ -192,7 +195,7 @@ final class GroupCalls {
                         unlisted.remove(group.groupId());
                         if (group.groupType().equalsIgnoreCase("share")
                                 || group.protocolType().equals("share")) {
-                            if (shareGroups.add(group.groupId())) {
+                            if (shareGroups.put(group.groupId(), broker) == null) {
                                 size.add(group.groupId());
                             }
                         } else {

@@ -118,8 +118,9 @@ final class KafkaSource implements SourceCalls {
     }
 
     @Override
-    public void listQueues(Consumer<Result<Set<String>>> answer) {
-        call((via, deadline) -> new GroupCalls(via, brokers, deadline, Set.of()).listShareGroups(), answer);
+    public void readQueues(Set<String> topics, Consumer<Result<List<Queue>>> answer) {
+        Set<String> asked = new TreeSet<>(topics);
+        call((via, deadline) -> new QueueCalls(via, brokers, deadline, asked).read(), answer);
     }
 
     @Override

@@ -83,6 +83,7 @@ public final class LinkLeader {
         standby.start();
         if (!isFenced()) {
             new Rounds(this).begin();
+            new QueueRounds(this).begin();
         }
     }
 
@@ -170,6 +171,8 @@ public final class LinkLeader {
             why = "has halted topics";
         } else if (now.getMissingTopicsCount() > 0) {
             why = "lacks some topics of its source";
+        } else if (!status.missingQueues().isEmpty()) {
+            why = "may lack some queues of its source";
         } else if (!status.strandedQueues(link()).isEmpty()) {
             why = "has copied a topic anew that its queues lack";
         } else if (isCopying && node.time().millis() - Math.max(sinceMillis, now.getCopiedUntilMs()) > BEHIND_MILLIS) {
@@ -270,6 +273,12 @@ public final class LinkLeader {
         ChangeLinksCommand.Builder command = ChangeLinksCommand.newBuilder();
         command.getMissingBuilder().setLink(created.getName()).addAllTopics(missing);
         node.metadata().changeLinks(new LinkChange(command.build()), noting(result -> {}, result -> then.run()));
+    }
+
+    void syncQueues(List<StoredLinkedTopic> topics, Consumer<Result<QueueSync.Outcome>> then) {
+        Set<String> names =
+                new TreeSet<>(topics.stream().map(StoredLinkedTopic::getTopic).toList());
+        QueueSync.run(node, source, names, noting(result -> {}, then));
     }
 
     void readSource(Consumer<Result<SourceState>> then) {

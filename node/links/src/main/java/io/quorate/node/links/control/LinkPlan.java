@@ -9,6 +9,7 @@ import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.source.Source;
 import io.quorate.node.links.source.SourceCalls.Ends;
 import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.links.source.SourceCalls.Queue;
 import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.links.source.SourceCalls.Topic;
 import io.quorate.node.links.standby.StandbyCheck;
@@ -147,22 +148,26 @@ public final class LinkPlan {
                             .add("the groups cannot be read: " + refusal.message()));
             source.findSlowness(slowness -> {
                 slowness.ifPresent(warnings::add);
-                checkQueues(() -> new StandbyCheck(node, link, problems::add, warnings::add).run(source, then));
+                checkQueues(selected, () -> new StandbyCheck(node, link, problems::add, warnings::add).run(source, then));
             });
         });
     }
 
-    private void checkQueues(Runnable then) {
-        source.listQueues(result -> {
-            result.ifOkOrElse(
-                    queues -> queues.stream()
-                            .findFirst()
-                            .ifPresent(
-                                    first -> warnings.add("queues and share groups are not copied, and the source has "
-                                            + queues.size() + ", such as \"" + first
-                                            + "\"; create them here, where they begin without their progress")),
-                    refusal -> warnings.add("the queues and share groups cannot be listed: " + refusal.message()));
+    private void checkQueues(TopicSync.Selected selected, Runnable then) {
+        source.readQueues(new TreeSet<>(selected.settings().keySet()), result -> {
+            result.ifOkOrElse(this::judgeQueues, refusal -> QueueSync.Outcome.unread(refusal)
+                    .missing()
+                    .forEach((refusal.reason() == Reason.PERMISSION_DENIED ? problems : warnings)::add));
             then.run();
         });
+    }
+
+    private void judgeQueues(List<Queue> queues) {
+        queues.forEach(queue -> QueueSync.whyTaken(node, queue).ifPresent(problems::add));
+        if (!queues.isEmpty()) {
+            warnings.add("queues and share groups are copied without their progress, and the source has " + queues.size()
+                    + ", such as \"" + queues.getFirst().name()
+                    + "\"; they begin at the first record here, so they repeat the finished jobs that the source still has");
+        }
     }
 }

@@ -51,6 +51,7 @@ final class LinkStatus {
     private List<String> problems = List.of();
     private List<String> groupTroubles = List.of();
     private List<String> awaited = List.of();
+    private QueueSync.Outcome queues = QueueSync.Outcome.NONE;
     private Copies copies;
 
     /** By group id: since when a partition's leader has not reported. */
@@ -137,6 +138,20 @@ final class LinkStatus {
         syncTrouble = Optional.empty();
         result.ifOkOrElse(
                 left -> problems = List.copyOf(left.values()), refusal -> syncTrouble = Optional.of(refusal.message()));
+    }
+
+    /** A source that does not answer at all has its trouble already. */
+    void onQueues(Result<QueueSync.Outcome> result) {
+        result.ifOkOrElse(outcome -> queues = outcome, refusal -> {
+            if (sourceTrouble.isEmpty()) {
+                queues = QueueSync.Outcome.unread(refusal);
+            }
+        });
+    }
+
+    /** A sentence for each queue of the source that is known to be missing. */
+    List<String> missingQueues() {
+        return queues.missing();
     }
 
     void onCopies(Copies reported, List<StoredLinkedTopic> copied) {
@@ -245,7 +260,7 @@ final class LinkStatus {
                         queue -> troubles.add(
                                 "queue \"" + queue.getQueue() + "\" has lost topic \"" + queue.getTopic()
                                         + "\" by its new copy, and a limit keeps that out; make room, and add the topic to the queue again"));
-        Stream.of(problems, groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
+        Stream.of(problems, queues.missing(), queues.differing(), groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
         List<StoredLinkedTopic> copied =
                 topics.stream().filter(LinkTable::isCopied).toList();
         boolean isOver = copied.isEmpty() && !topics.isEmpty();

@@ -82,9 +82,22 @@ final class Promotion {
                             QUIET_MILLIS,
                             () -> leader.readSource(again -> again.orRefuse(
                                     answer,
-                                    second -> copyUsers(() -> leader.askCopies(
+                                    second -> copyQueuesAndUsers(() -> leader.askCopies(
                                             copies -> decide(first, second.knownSince(first), copies))))))));
         }));
+    }
+
+    /** Without its queue, the jobs of a topic would wait here unnoticed. */
+    private void copyQueuesAndUsers(Runnable then) {
+        leader.syncQueues(open(), result -> {
+            QueueSync.Outcome outcome = result instanceof Result.Refused<QueueSync.Outcome> refused
+                    ? QueueSync.Outcome.unread(refused.refusal())
+                    : ((Result.Ok<QueueSync.Outcome>) result).value();
+            if (!request.getAcceptDifferences()) {
+                outcome.missing().forEach(obstacles::add);
+            }
+            copyUsers(then);
+        });
     }
 
     private void copyUsers(Runnable then) {
@@ -146,7 +159,9 @@ final class Promotion {
                 ? Stream.of("a reversal has fenced this cluster, and the other one may have taken writes since;"
                         + " their records are missing here")
                 : Stream.concat(force.risks(open).stream(), leader.standby().risk().stream());
-        risks = Stream.concat(missingRisk().stream(), ofTopics).toList();
+        risks = Stream.of(missingRisk().stream(), leader.status().missingQueues().stream(), ofTopics)
+                .flatMap(each -> each)
+                .toList();
         if (!obstacles.isEmpty() || request.getDryRun()) {
             respond();
         } else {

@@ -12,6 +12,7 @@ import io.quorate.node.links.source.SourceCalls.EpochEnd;
 import io.quorate.node.links.source.SourceCalls.Fetched;
 import io.quorate.node.links.source.SourceCalls.Group;
 import io.quorate.node.links.source.SourceCalls.Partition;
+import io.quorate.node.links.source.SourceCalls.Queue;
 import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.links.source.SourceCalls.Topic;
 import io.quorate.node.seam.GuardedLoop;
@@ -84,8 +85,12 @@ public final class Source {
         }
     }
 
-    public void listQueues(Consumer<Result<Set<String>>> answer) {
-        calls.orRefuse(onLoop(answer), open -> open.listQueues(onLoop(answer)));
+    public void readQueues(Set<String> topics, Consumer<Result<List<Queue>>> answer) {
+        if (topics.isEmpty()) {
+            onLoop(answer).accept(new Result.Ok<>(List.of()));
+        } else {
+            calls.orRefuse(onLoop(answer), open -> open.readQueues(topics, onLoop(answer)));
+        }
     }
 
     /** Answers with a warning if the source's send buffer is too small for its distance, as far as it tells. */

@@ -97,6 +97,12 @@ public interface SourceCalls extends AutoCloseable {
         }
     }
 
+    /**
+     * @param topics only those that were asked for
+     * @param settings those that are set for this queue, in Kafka's names and notation
+     */
+    record Queue(String name, Set<String> topics, Map<String, String> settings) {}
+
     /** @param copy see {@link io.quorate.node.cluster.security.AccessState#copyUnless} */
     record Access(String clusterId, Payload copy) {}
 
@@ -145,10 +151,11 @@ public interface SourceCalls extends AutoCloseable {
         answer.accept(new Result.Refused<>(NO_QUORATE));
     }
 
-    /** Names the source's queues or share groups. Those of a broker that has just started may be missing. */
-    default void listQueues(Consumer<Result<Set<String>>> answer) {
-        answer.accept(new Result.Ok<>(Set.of()));
-    }
+    /**
+     * Answers with each queue or share group that reads one of these topics. It is refused unless the list is surely complete, as far
+     * as the login may see groups.
+     */
+    void readQueues(Set<String> topics, Consumer<Result<List<Queue>>> answer);
 
     /** Measures the way to one broker. It is refused unless that broker tells its send buffer. */
     default void measure(Consumer<Result<Distance>> answer) {

@@ -10,6 +10,7 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.links.source.SourceCalls.Partition;
 import io.quorate.node.links.source.SourceCalls.Position;
+import io.quorate.node.links.source.SourceCalls.Queue;
 import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.Prng;
@@ -202,6 +203,7 @@ public final class ModelSource {
 
     public final Map<String, ModelTopic> topics = new TreeMap<>();
     public final Map<String, ModelGroup> groups = new TreeMap<>();
+    public final List<Queue> queues = new ArrayList<>();
     public String clusterId = "old";
     public boolean isDown;
     public boolean mayRead = true;
@@ -284,6 +286,17 @@ public final class ModelSource {
     /** The calls of one node. They end with its process. */
     public LinkSources seenFrom(EventLoop loop) {
         return name -> new Result.Ok<>(new Calls(loop));
+    }
+
+    /** Leaves out all other topics, and the queues that read only those. */
+    static List<Queue> queuesIn(List<Queue> all, Set<String> names) {
+        return all.stream()
+                .map(queue -> new Queue(
+                        queue.name(),
+                        new TreeSet<>(queue.topics().stream().filter(names::contains).toList()),
+                        queue.settings()))
+                .filter(queue -> !queue.topics().isEmpty())
+                .toList();
     }
 
     private static <T> Result<T> refused(Reason reason) {
@@ -487,6 +500,11 @@ public final class ModelSource {
             });
             afterGroups.run();
             return found;
+        }
+
+        @Override
+        public void readQueues(Set<String> names, Consumer<Result<List<Queue>>> answer) {
+            answerIfUp(() -> queuesIn(queues, names), answer);
         }
 
         private <T> Consumer<T> holdingBack(Consumer<Runnable> delivery, Consumer<T> answer) {

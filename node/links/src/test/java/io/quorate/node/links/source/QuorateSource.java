@@ -16,10 +16,12 @@ import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.security.AccessState;
 import io.quorate.node.groups.api.GroupApi;
 import io.quorate.node.groups.api.GroupDescription.Summary;
 import io.quorate.node.groups.api.OffsetApi;
+import io.quorate.node.queues.api.QueueAdminApi;
 import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.seam.EventLoop;
 import io.quorate.raft.log.Payload;
@@ -351,6 +353,20 @@ public final class QuorateSource implements SourceCalls {
                         new Position(each.offset(), each.text())));
         positions.keySet().removeIf(partition -> !topics.contains(partition.topic()));
         return positions;
+    }
+
+    @Override
+    public void readQueues(Set<String> topics, Consumer<Result<List<Queue>>> answer) {
+        this.<List<QueueDefinition>>atRegistry(
+                (node, done) -> node.service(QueueAdminApi.class).orRefuse(done, admin -> admin.list(done)),
+                listed -> answer.accept(listed.map(all -> ModelSource.queuesIn(
+                        all.stream()
+                                .map(queue -> new Queue(
+                                        queue.name(),
+                                        queue.topics().keySet(),
+                                        queue.settings().given()))
+                                .toList(),
+                        topics))));
     }
 
     @Override
