@@ -120,6 +120,33 @@ class StandbyOverSocketsTest {
         }
     }
 
+    @Test
+    @DisplayName("needs the rights with which the source lists all topics and groups, and security of its own")
+    void demands() throws Exception {
+        TestClusterConfig open = TestClusterConfig.ofNodes(1).withSetting("links.sources_dir", directory.toString());
+        try (TestCluster old = TestCluster.start(TestClusterConfig.ofNodes(1).withSecurity());
+                TestCluster here = TestCluster.start(open)) {
+            SecurityAdmin source = old.client().security();
+            source.createUser(NewUser.named("link").withPassword(PASSWORD));
+            source.addRules(List.of(
+                    Rule.allow("link", Operation.DESCRIBE, Resource.topic("__consumer_offsets")),
+                    Rule.allow("link", Operation.READ, Resource.topicPrefix("shop."))));
+            writeFile(old);
+            LinkConfig shop = LinkConfig.NONE.withPrefixes(List.of("shop."));
+
+            assertProblem("lacks the right Describe on all topics", here, LinkConfig.NONE.withAllTopics(true));
+            assertProblem("lacks the right Describe on all groups", here, shop);
+            source.addRules(List.of(Rule.allow("link", Operation.DESCRIBE, Resource.groupPrefix(""))));
+            assertProblem("the source demands a login, but security is not on here", here, shop);
+        }
+    }
+
+    private static void assertProblem(String text, TestCluster here, LinkConfig config) {
+        LinkPlan plan = here.client().links().create("old", config);
+        assertFalse(plan.created());
+        assertTrue(plan.problems().toString().contains(text), plan.problems()::toString);
+    }
+
     private Path writeFile(TestCluster old) throws IOException {
         return Files.writeString(
                 directory.resolve("old.properties"),

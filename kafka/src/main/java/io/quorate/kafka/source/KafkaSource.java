@@ -129,6 +129,16 @@ final class KafkaSource implements SourceCalls {
     }
 
     @Override
+    public void checkLogin(Set<String> topicPrefixes, Consumer<Result<Boolean>> answer) {
+        Set<String> asked = new TreeSet<>(topicPrefixes);
+        call(
+                (via, deadline) -> new RightsCalls(via, brokers, deadline)
+                        .requireWholeLists(asked)
+                        .thenApply(done -> via.file().hasLogin()),
+                answer);
+    }
+
+    @Override
     public void measure(Consumer<Result<Distance>> answer) {
         call((via, deadline) -> new TopicCalls(via, brokers, deadline).measure(), answer);
     }

@@ -127,6 +127,11 @@ public final class SourceFile {
         }
     }
 
+    /** Whether the nodes show the source a password, a token or a certificate. */
+    boolean hasLogin() {
+        return settings.containsKey(SaslConfigs.SASL_MECHANISM) || keys.has(CERT_FILE);
+    }
+
     private boolean readTls(boolean hasLogin) throws IOException {
         if (hasLogin && !keys.has(TLS) && !keys.has(CA_FILE) && !keys.has(CERT_FILE)) {
             throw keys.invalid("a login needs the key tls; set tls=true, or tls=false to log in without encryption");

@@ -281,6 +281,10 @@ public final class LinkLeader {
         QueueSync.run(node, source, names, noting(result -> {}, then));
     }
 
+    void checkLogin(Consumer<Result<Boolean>> then) {
+        source.checkLogin(created.getSelection(), noting(result -> {}, then));
+    }
+
     void readSource(Consumer<Result<SourceState>> then) {
         SourceState.read(node, source, link(), noting(status::onSource, then));
     }

@@ -5,6 +5,7 @@ import io.quorate.internal.v1.StoredLink;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.SecurityMode;
 import io.quorate.node.cluster.service.NodeContext;
 import io.quorate.node.links.source.Source;
 import io.quorate.node.links.source.SourceCalls.Ends;
@@ -19,6 +20,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -58,7 +60,7 @@ public final class LinkPlan {
                         tryFetches(
                                 firstOfEach(targets),
                                 ends,
-                                () -> checkRest(
+                                () -> checkLoginAndRest(
                                         selected,
                                         () -> answer.accept(new Result.Ok<>(plan.addAllProblems(problems.toList())
                                                 .addAllWarnings(warnings.toList())
@@ -137,6 +139,26 @@ public final class LinkPlan {
                     .add(
                             "the source has this cluster's id, so its file may lead to this cluster itself; check the file before you delete anything");
         }
+    }
+
+    private void checkLoginAndRest(TopicSync.Selected selected, Runnable then) {
+        source.checkLogin(link.getSelection(), login -> {
+            whyUnsafe(node, login).ifPresent(problems::add);
+            checkRest(selected, then);
+        });
+    }
+
+    /** Tells why this cluster must not begin to copy with that answer to {@link Source#checkLogin}. */
+    static Optional<String> whyUnsafe(NodeContext node, Result<Boolean> login) {
+        return switch (login) {
+            case Result.Refused<Boolean> refused -> Optional.of(refused.refusal().message());
+            case Result.Ok<Boolean> isDemanded ->
+                isDemanded.value() && node.registry().access().mode() != SecurityMode.ON
+                        ? Optional.of(
+                                "the source demands a login, but security is not on here, so anybody could read the copy;"
+                                        + " run `quorate security enable`, or take the login out of the source's file if it needs none")
+                        : Optional.empty();
+        };
     }
 
     /** Checks the groups, the way to the source, and the users of a standby. */

@@ -66,6 +66,16 @@ final class Promotion {
             leader.askCopies(this::force);
             return;
         }
+        // The source may have withdrawn a right since the creation, and hide topics or groups.
+        leader.checkLogin(login -> {
+            if (login instanceof Result.Refused<Boolean> refused && !request.getAcceptDifferences()) {
+                obstacles.add(refused.refusal().message());
+            }
+            compare();
+        });
+    }
+
+    private void compare() {
         leader.sync(synced -> synced.orRefuse(answer, problems -> {
             problems.forEach((topic, problem) -> {
                 if (asked.isEmpty() || asked.contains(topic)) {

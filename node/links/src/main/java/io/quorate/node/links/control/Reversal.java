@@ -86,8 +86,21 @@ public final class Reversal {
             source.describe(
                     other.getClusterId(),
                     Optional.of(new TreeSet<>(theirs.keySet())),
-                    described -> described.orRefuse(answer, this::fence));
+                    described -> described.orRefuse(answer, this::checkLogin));
         }
+    }
+
+    /** The fence creates a link, so the rules of a creation hold. */
+    private void checkLogin(Cluster cluster) {
+        if (own().isPresent()) {
+            fence(cluster);
+            return;
+        }
+        source.checkLogin(other.getSelection(), login -> {
+            LinkPlan.whyUnsafe(node, login)
+                    .ifPresent(why -> obstacles.add("the old side cannot follow the new one: " + why));
+            fence(cluster);
+        });
     }
 
     private Optional<Refusal> whyWrongSide() {

@@ -17,12 +17,14 @@ import io.quorate.node.links.source.SourceCalls.Target;
 import io.quorate.node.links.source.SourceCalls.Topic;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.raft.log.Payload;
+import io.quorate.v1.LinkSelection;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -91,6 +93,12 @@ public final class Source {
         } else {
             calls.orRefuse(onLoop(answer), open -> open.readQueues(topics, onLoop(answer)));
         }
+    }
+
+    /** Answers whether the source demands a login. It is refused if the login may not see all that the selection means. */
+    public void checkLogin(LinkSelection selection, Consumer<Result<Boolean>> answer) {
+        Set<String> prefixes = selection.getAllTopics() ? Set.of("") : new TreeSet<>(selection.getPrefixesList());
+        calls.orRefuse(onLoop(answer), open -> open.checkLogin(prefixes, onLoop(answer)));
     }
 
     /** Answers with a warning if the source's send buffer is too small for its distance, as far as it tells. */

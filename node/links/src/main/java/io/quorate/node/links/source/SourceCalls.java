@@ -157,6 +157,12 @@ public interface SourceCalls extends AutoCloseable {
      */
     void readQueues(Set<String> topics, Consumer<Result<List<Queue>>> answer);
 
+    /**
+     * Answers whether the source's file has a login. It is refused as PERMISSION_DENIED unless the source lists all groups to that
+     * login, and all topics with these prefixes. A source leaves the others out in silence.
+     */
+    void checkLogin(Set<String> topicPrefixes, Consumer<Result<Boolean>> answer);
+
     /** Measures the way to one broker. It is refused unless that broker tells its send buffer. */
     default void measure(Consumer<Result<Distance>> answer) {
         answer.accept(new Result.Refused<>(

@@ -207,6 +207,8 @@ public final class ModelSource {
     public String clusterId = "old";
     public boolean isDown;
     public boolean mayRead = true;
+    public boolean mayListAll = true;
+    public boolean demandsLogin;
 
     /** Only a Quorate gives its users to a standby. */
     public boolean isQuorate = true;
@@ -505,6 +507,15 @@ public final class ModelSource {
         @Override
         public void readQueues(Set<String> names, Consumer<Result<List<Queue>>> answer) {
             answerIfUp(() -> queuesIn(queues, names), answer);
+        }
+
+        @Override
+        public void checkLogin(Set<String> topicPrefixes, Consumer<Result<Boolean>> answer) {
+            if (mayListAll) {
+                answerIfUp(() -> demandsLogin, answer);
+            } else {
+                answer(0, () -> refused(Reason.PERMISSION_DENIED), answer);
+            }
         }
 
         private <T> Consumer<T> holdingBack(Consumer<Runnable> delivery, Consumer<T> answer) {

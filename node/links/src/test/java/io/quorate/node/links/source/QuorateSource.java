@@ -11,6 +11,7 @@ import io.quorate.node.api.ReadSpec;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
+import io.quorate.node.api.SecurityMode;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
@@ -367,6 +368,11 @@ public final class QuorateSource implements SourceCalls {
                                         queue.settings().given()))
                                 .toList(),
                         topics))));
+    }
+
+    @Override
+    public void checkLogin(Set<String> topicPrefixes, Consumer<Result<Boolean>> answer) {
+        atRegistryNode((node, done) -> done.accept(new Result.Ok<>(node.access().mode() == SecurityMode.ON)), answer);
     }
 
     @Override

@@ -185,6 +185,30 @@ class LinkTest {
     }
 
     @Test
+    @DisplayName("is not created in an open cluster if its source demands a login")
+    void openTarget() {
+        source.demandsLogin = true;
+
+        CreateLinkResponse plan = linked.create(request -> request).value();
+
+        assertFalse(plan.getCreated());
+        assertHas(plan.getProblems(0), "the source demands a login, but security is not on here");
+    }
+
+    @Test
+    @DisplayName("is neither created nor promoted while the source may hide topics or groups from its login")
+    void hiddenLists() {
+        source.mayListAll = false;
+        assertFalse(linked.create(request -> request).value().getCreated());
+        source.mayListAll = true;
+        linked.follow();
+
+        source.mayListAll = false;
+
+        assertHas(linked.obstacles(), "PERMISSION_DENIED");
+    }
+
+    @Test
     @DisplayName("may be created twice, but not with other topics")
     void createdTwice() {
         assertFalse(linked.create(request -> request.setDryRun(true)).value().getCreated());

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.kafka.source;
+
+import io.quorate.kafka.source.Connections.Kind;
+import io.quorate.kafka.source.TopicCalls.Description;
+import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.links.source.SourceCalls.Topic;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeClusterRequest;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
+
+/**
+ * Finds out whether the source's lists are complete for the login, for one call. A source checks the right on a name before it looks
+ * for that name. So only a rule for a whole prefix allows a name that nobody uses. Source's thread only.
+ */
+record RightsCalls(Connections connections, KnownBrokers brokers, long deadlineNanos) {
+    private static final String UNUSED = "0quorate-link-check";
+
+    CompletableFuture<Void> requireWholeLists(Set<String> topicPrefixes) {
+        return new TopicCalls(connections, brokers, deadlineNanos)
+                .describe(Optional.of(Set.of(GroupCalls.OFFSETS_TOPIC)))
+                .thenCompose(source -> Requests.all(topicPrefixes, prefix -> requireTopics(source, prefix))
+                        .thenCompose(done -> requireGroups(source))
+                        .thenCompose(done -> requireCluster(source)));
+    }
+
+    private CompletableFuture<Void> requireTopics(Description source, String prefix) {
+        MetadataRequestData request = new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setTopics(List.of(new MetadataRequestTopic().setName(prefix + UNUSED)));
+        return send(source, new MetadataRequest.Builder(request))
+                .thenAccept(response -> require(
+                        ((MetadataResponseData) response)
+                                .topics().stream()
+                                        .noneMatch(
+                                                topic -> topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()),
+                        prefix.isEmpty() ? "all topics" : "all topics that begin with " + prefix,
+                        "topics would be missing unnoticed; grant it there, or select the topics by their names"));
+    }
+
+    private CompletableFuture<Void> requireGroups(Description source) {
+        return send(source, new DescribeGroupsRequest.Builder(new DescribeGroupsRequestData().setGroups(List.of(UNUSED))))
+                .thenAccept(response -> require(
+                        ((DescribeGroupsResponseData) response)
+                                .groups().stream()
+                                        .noneMatch(
+                                                group -> group.errorCode() == Errors.GROUP_AUTHORIZATION_FAILED.code()),
+                        "all groups",
+                        "groups and queues would be missing unnoticed; grant it there"));
+    }
+
+    /** With this right, Kafka also lists a group whose own ACLs keep the login out. The reading of that group then fails. */
+    private CompletableFuture<Void> requireCluster(Description source) {
+        Topic offsets = source.cluster().topics().get(GroupCalls.OFFSETS_TOPIC);
+        if (offsets == null || !offsets.isInternal()) {
+            return CompletableFuture.allOf();
+        }
+        DescribeClusterRequestData request =
+                new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true);
+        return send(source, new DescribeClusterRequest.Builder(request)).thenAccept(response -> {
+            DescribeClusterResponseData cluster = (DescribeClusterResponseData) response;
+            RefusedException.check(cluster.errorCode(), "Describe", "the cluster");
+            require(
+                    (cluster.clusterAuthorizedOperations() & (1 << AclOperation.DESCRIBE.code())) != 0,
+                    "the cluster",
+                    "groups could be missing unnoticed; grant it there");
+        });
+    }
+
+    private static void require(boolean isAllowed, String resource, String effectAndCure) {
+        if (!isAllowed) {
+            throw new RefusedException(
+                    Reason.PERMISSION_DENIED,
+                    "the login lacks the right Describe on " + resource + " at the source, so " + effectAndCure);
+        }
+    }
+
+    private CompletableFuture<ApiMessage> send(Description source, AbstractRequest.Builder<?> request) {
+        return connections
+                .send(source.route(Kind.SHORT), request, Connections.MAX_ANSWER_BYTES, deadlineNanos)
+                .thenApply(AbstractResponse::data);
+    }
+}
