@@ -27,8 +27,8 @@ class LinkRunTest {
         if (asked != null) {
             System.out.println(LinkSeeds.describe(asked));
         }
-        // The first has a model of Kafka, and the second has two clusters.
-        for (long seed : asked == null ? List.of(1L, 0L) : List.of(asked)) {
+        // The first has a model of Kafka, the second has two clusters, and the third loses a source with jobs.
+        for (long seed : asked == null ? List.of(1L, 0L, 10L) : List.of(asked)) {
             assertEquals(run(seed).traceHash(), run(seed).traceHash());
         }
     }

@@ -36,6 +36,18 @@ public final class LinkRun {
         return report(seed, calmMillis, List.of(first, second));
     }
 
+    /**
+     * Loses a source whose workers finish jobs.
+     *
+     * @throws Violation at the first broken promise
+     */
+    public static SimulationReport failOver(long seed, Timeline timeline) {
+        UncheckedCluster first = drawCluster(seed, 2, timeline);
+        UncheckedCluster second = first.beside("second", first.oneIn(2) ? 1 : 3);
+        long calmMillis = new Failover(new Region(first), new Region(second)).run();
+        return report(seed, calmMillis, List.of(first, second));
+    }
+
     /** @param singleOneIn how rarely the cluster has only one node, which costs far less */
     private static UncheckedCluster drawCluster(long seed, int singleOneIn, Timeline timeline) {
         Prng prng = new Prng(seed);

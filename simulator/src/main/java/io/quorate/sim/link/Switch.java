@@ -10,7 +10,6 @@ import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.links.source.QuorateSource;
-import io.quorate.node.replication.group.GroupName;
 import io.quorate.sim.coverage.RareState;
 import io.quorate.sim.invariant.Invariant;
 import io.quorate.sim.invariant.Violation;
@@ -28,7 +27,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -46,7 +44,6 @@ final class Switch {
     private final List<Region> regions;
     private final UncheckedCluster cluster;
     private final boolean mayForce;
-    private final long oneWayMillis;
     private final List<TopicPartition> partitions = new ArrayList<>(List.of(Processor.INPUT));
     private final Map<Region, Processor> processors = new LinkedHashMap<>();
     private final Map<Region, InputQueue> queues = new LinkedHashMap<>();
@@ -78,7 +75,7 @@ final class Switch {
         regions = List.of(first, second);
         cluster = first.cluster;
         mayForce = cluster.oneIn(2);
-        oneWayMillis = cluster.any(List.of(2, 15, 50));
+        long oneWayMillis = cluster.any(List.of(2, 15, 50));
         int kind = cluster.prng.nextInt(4);
         if (kind < 2) {
             partitions.add(Processor.OUTPUT);
@@ -90,51 +87,9 @@ final class Switch {
             regions.forEach(region -> queues.put(region, new InputQueue(region)));
         }
         for (Region region : regions) {
-            Remote remote = new Remote(otherThan(region).cluster);
+            FarCluster remote = new FarCluster(otherThan(region).cluster, oneWayMillis, () -> !isCut);
             region.cluster.nodes.forEach(
                     node -> node.call(loop -> name -> new Result.Ok<>(new QuorateSource(loop, remote))));
-        }
-    }
-
-    private final class Remote implements QuorateSource.Remote {
-        private final UncheckedCluster other;
-
-        Remote(UncheckedCluster other) {
-            this.other = other;
-        }
-
-        @Override
-        public String clusterId() {
-            return other.clusterId;
-        }
-
-        @Override
-        public boolean isReachable() {
-            return !isCut;
-        }
-
-        @Override
-        public long oneWayMillis() {
-            return oneWayMillis;
-        }
-
-        @Override
-        public int registryLeader() {
-            return other.leaderOf(GroupName.METADATA.groupId())
-                    .map(leader -> other.nodeOf(leader.raft().self()).id())
-                    .orElse(0);
-        }
-
-        @Override
-        public boolean enter(int id, Consumer<QuorateSource.Node> task) {
-            if (id == 0 || !other.nodes.get(id - 1).isUp()) {
-                return false;
-            }
-            other.nodes
-                    .get(id - 1)
-                    .onLoop(runtime -> task.accept(new QuorateSource.Node(
-                            runtime.api(), runtime.security().state())));
-            return true;
         }
     }
 

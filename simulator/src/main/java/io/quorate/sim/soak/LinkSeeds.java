@@ -14,6 +14,9 @@ public final class LinkSeeds {
     /** One seed of so many has two clusters. It is odd, so that each of two processes gets its share. */
     private static final int CYCLE = 3;
 
+    /** One seed of so many loses a source with jobs. It is odd too. */
+    private static final int FAILOVER_CYCLE = 11;
+
     private static final int LANES = 6;
 
     private LinkSeeds() {}
@@ -21,6 +24,9 @@ public final class LinkSeeds {
     /** @throws Violation at the first broken promise */
     public static SimulationReport run(long seed, Timeline timeline) {
         try {
+            if (seed % FAILOVER_CYCLE == FAILOVER_CYCLE - 1) {
+                return LinkRun.failOver(seed, timeline);
+            }
             return seed % CYCLE == 0 ? LinkRun.switchOver(seed, timeline) : LinkRun.move(seed, timeline);
         } catch (RuntimeException bug) {
             throw new Violation(Invariant.NODE_STAYS_UP, "a start or a checker failed with " + bug, bug);

@@ -42,6 +42,8 @@ enum Harness {
     LINK_MOVE,
     /** Two clusters, of which each may be the standby of the other. */
     LINK_SWITCH,
+    /** A source whose workers finish jobs is lost, and its standby is forced. */
+    LINK_FAILOVER,
     /** Hundreds of groups that elect leaders at once, on slow disks. */
     STORM,
 

@@ -92,6 +92,7 @@ public final class SeedRun implements LongFunction<String>, LongPredicate {
             case QUEUES -> new Run(Set::isEmpty, () -> QueueRun.run(seed, new Timeline(false)));
             case LINK_MOVE -> new Run(Set::isEmpty, () -> LinkRun.move(seed, new Timeline(false)));
             case LINK_SWITCH -> new Run(Set::isEmpty, () -> LinkRun.switchOver(seed, new Timeline(false)));
+            case LINK_FAILOVER -> new Run(Set::isEmpty, () -> LinkRun.failOver(seed, new Timeline(false)));
             case STORM -> new Run(Set::isEmpty, () -> ElectionStorm.run(seed, STORM_GROUPS));
             case CROWD -> new Run(Set::isEmpty, () -> ProducerCrowd.run(seed));
             case TEAMS -> new Run(Set::isEmpty, () -> GreedyTeam.run(seed));

@@ -193,6 +193,8 @@ public final class QuorateSource implements SourceCalls {
                         texts.put(HAS_LINKS, "true");
                         texts.put("retention.ms", "-1");
                         texts.put("retention.bytes", "-1");
+                        texts.put(TopicSetting.COMPACTION.name(), settings.asksForCompaction() ? "on" : "off");
+                        texts.put(TopicSetting.RETENTION_QUEUES.name(), String.join(",", settings.retentionQueues()));
                         Stream.of(TopicSetting.SEGMENT_MS, TopicSetting.MIN_CLEANABLE_DIRTY_RATIO)
                                 .forEach(each -> texts.put(each.name(), String.valueOf(settings.get(each))));
                         found.put(topic.name(), texts);

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.sim.link;
+
+import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.QueueSetting;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.api.TopicSetting;
+import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.queue.QueueDefinition;
+import io.quorate.node.links.source.QuorateSource;
+import io.quorate.node.queues.api.QueueAdminApi;
+import io.quorate.node.queues.api.QueueApi;
+import io.quorate.sim.invariant.Invariant;
+import io.quorate.sim.invariant.Violation;
+import io.quorate.sim.machine.UncheckedNode;
+import io.quorate.sim.recovery.UncheckedCluster;
+import io.quorate.v1.CreateLinkRequest;
+import io.quorate.v1.CreateLinkResponse;
+import io.quorate.v1.LinkDescription;
+import io.quorate.v1.PromoteLinkRequest;
+import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.QueueRecord;
+import io.quorate.v1.ReceiveRequest;
+import io.quorate.v1.Settlements;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * A source whose topic of jobs has {@code retention.queues}, and its standby. A worker writes the result of each job to a second topic,
+ * and then accepts the job. At the end the source is lost, and the standby is forced. Only the link creates the queue there.
+ */
+final class Failover {
+    private static final String QUEUE = "workers";
+    private static final TopicPartition JOBS = new TopicPartition("jobs", 0);
+    private static final TopicPartition RESULTS = new TopicPartition("results", 0);
+    private static final List<String> TOPICS = List.of(JOBS.topic(), RESULTS.topic());
+
+    private final Region source;
+    private final Region standby;
+    private final UncheckedCluster cluster;
+
+    /** Large results let a link with a rate fall behind on them. */
+    private final int resultBytes;
+
+    /** By name: when each job was acknowledged. */
+    private final Map<String, Long> jobs = new TreeMap<>();
+
+    /** The receipts of the jobs whose results are stored. */
+    private final List<String> finished = new ArrayList<>();
+
+    /** The latest "copied until" that the link has told for both topics. */
+    private long promisedMillis;
+
+    private boolean isCut;
+
+    /** From here on, the receipts of the source are of no use. */
+    private boolean isLost;
+
+    private int values;
+
+    Failover(Region source, Region standby) {
+        this.source = source;
+        this.standby = standby;
+        cluster = source.cluster;
+        resultBytes = cluster.any(List.of(10, 3_000, 3_000));
+        FarCluster remote = new FarCluster(cluster, cluster.any(List.of(2, 15, 50)), () -> !isCut);
+        standby.cluster.nodes.forEach(
+                node -> node.call(loop -> name -> new Result.Ok<>(new QuorateSource(loop, remote))));
+    }
+
+    /** Returns when the faults have ended, in ms. */
+    long run() {
+        found();
+        for (int left = 1 + cluster.prng.nextInt(3); left > 0; left--) {
+            work(500 + cluster.prng.nextInt(2_000), true);
+            isCut = cluster.oneIn(4);
+            if (!isCut) {
+                cluster.any(List.of(source, standby)).faults.beginAny();
+            }
+            work(cluster.prng.nextInt(1_200), true);
+            isCut = false;
+            source.faults.end();
+            standby.faults.end();
+        }
+        work(cluster.prng.nextInt(4_000), cluster.oneIn(2));
+        source.note("! is lost");
+        isCut = true;
+        source.faults.endForGood();
+        standby.faults.endForGood();
+        long calmMillis = cluster.time.nowMillis();
+        forceAndCheck();
+        return calmMillis;
+    }
+
+    private void found() {
+        source.faults.start();
+        standby.faults.start();
+        TopicSettings plain = TopicSettings.DEFAULT.with(TopicSetting.SEGMENT_MS, 600L);
+        create(JOBS.topic(), plain.with(TopicSetting.RETENTION_QUEUES, QUEUE));
+        create(RESULTS.topic(), plain);
+        QueueAdminApi.Edit queue = new QueueAdminApi.Edit(
+                Map.of(QueueSetting.LOCK_MS.name(), "1000"), List.of(JOBS.topic()), List.of(), true, false);
+        source.<QueueDefinition>await(
+                "the queue", Region.of(QueueAdminApi.class, (admin, answer) -> admin.alter(QUEUE, queue, answer)));
+        standby.await(
+                "the link",
+                Region.creation(CreateLinkRequest.newBuilder()
+                        .setSelection(Region.ALL)
+                        .setMaxBytesPerSecond(cluster.any(List.of(0, 8_000, 20_000)))),
+                CreateLinkResponse::getCreated);
+        standby.await("the first copy", Region.description(), link -> Region.covers(link, TOPICS));
+        standby.<QueueDefinition>await(
+                "the link's queue", Region.of(QueueAdminApi.class, (admin, answer) -> admin.find(QUEUE, answer)));
+    }
+
+    private void create(String topic, TopicSettings settings) {
+        source.<ClusterView.TopicView>await(
+                "a topic",
+                (node, answer) -> node.createTopic(topic, 1, 0, settings, created -> answer.accept(node.topic(topic))));
+    }
+
+    private void work(int millis, boolean hasNewJobs) {
+        for (int left = millis; left > 0; left -= Region.STEP_MILLIS) {
+            if (hasNewJobs && cluster.oneIn(2)) {
+                String name = "job" + values++;
+                append(source, JOBS, name, name, () -> jobs.put(name, cluster.wallMillis()));
+            }
+            takeJobs(source);
+            if (cluster.oneIn(5)) {
+                standby.ask(Region.description(), result -> result.ifOkOrElse(this::onDescribed, refusal -> {}));
+            }
+            cluster.pass(Region.STEP_MILLIS);
+        }
+    }
+
+    /** A promise stays, also if a new leader of the registry does not know it. */
+    private void onDescribed(LinkDescription link) {
+        standby.note(link);
+        if (Region.covers(link, TOPICS)) {
+            promisedMillis = Math.max(promisedMillis, link.getCopiedUntilMs());
+        }
+    }
+
+    private void append(Region region, TopicPartition partition, String key, String value, Runnable onStored) {
+        Row row = new Row(cluster.wallMillis(), key, value);
+        region.<Long>ask(
+                (node, answer) -> Region.append(
+                        node.openAppend(partition, OptionalLong.empty()), Row.batchOf(List.of(row), 0, 0), answer),
+                result -> result.ifOkOrElse(offset -> onStored.run(), refusal -> {}));
+    }
+
+    private void takeJobs(Region region) {
+        if (region.cluster.up().isEmpty()) {
+            return;
+        }
+        UncheckedNode node = cluster.any(region.cluster.up());
+        ReceiveRequest request = ReceiveRequest.newBuilder()
+                .setQueue(QUEUE)
+                .setMaxRecords(50)
+                .setWaitMs(0)
+                .setSettle(Settlements.newBuilder().addAllAccept(finished))
+                .build();
+        finished.clear();
+        node.atDoor(door -> node.api()
+                .service(QueueApi.class)
+                .ifOkOrElse(
+                        api -> api.receive(
+                                request,
+                                door.unread().open(Optional.empty()),
+                                result -> result.ifOkOrElse(
+                                        received -> region.after(
+                                                0, () -> received.records().forEach(job -> doJob(region, job))),
+                                        refusal -> {})),
+                        starting -> {}));
+    }
+
+    private void doJob(Region region, QueueRecord job) {
+        append(region, RESULTS, job.getValue().toStringUtf8(), ".".repeat(resultBytes), () -> {
+            if (region == standby || !isLost) {
+                finished.add(job.getReceipt());
+            }
+        });
+    }
+
+    private void forceAndCheck() {
+        isLost = true;
+        finished.clear();
+        onDescribed(standby.await("a description", Region.description()));
+        standby.await(
+                "the forced promotion",
+                Region.promotion(PromoteLinkRequest.newBuilder().setForce(true)),
+                PromoteLinkResponse::getDone);
+        Set<String> open = new TreeSet<>(jobs.keySet());
+        open.removeIf(name -> jobs.getOrDefault(name, 0L) >= promisedMillis);
+        open.removeAll(namesIn(RESULTS));
+        Set<String> kept = namesIn(JOBS);
+        open.forEach(name -> Violation.require(
+                kept.contains(name),
+                Invariant.COPIED_UNTIL_IS_TRUE,
+                "the standby has neither %s nor its result",
+                name));
+        standby.await(() -> "the results of " + open, () -> {
+            takeJobs(standby);
+            open.removeAll(namesIn(RESULTS));
+            return open.isEmpty();
+        });
+    }
+
+    private Set<String> namesIn(TopicPartition partition) {
+        return new TreeSet<>(standby.await("a read", ReadLog.of(partition)).rows().values().stream()
+                .map(Row::key)
+                .toList());
+    }
+}
