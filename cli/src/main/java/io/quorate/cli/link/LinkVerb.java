@@ -51,6 +51,7 @@ public final class LinkVerb extends VerbGroup {
                 new PromoteVerb(context),
                 new ReverseVerb(context),
                 new CopyBackVerb(context),
+                new ResumeVerb(context),
                 new DeleteVerb(context));
     }
 
@@ -197,6 +198,36 @@ public final class LinkVerb extends VerbGroup {
                 }
                 output.print(terminal(), LinkOutput.topics(info), LinkOutput.json(info));
             }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "resume",
+            header = "Let a link that a restore has paused follow its source again.",
+            description =
+                    "The link then deletes the restored records that its source has deleted, and replaces the offsets of the groups.")
+    private static final class ResumeVerb extends ClientVerb {
+        @Parameters(paramLabel = "LINK", description = "Its name.")
+        private String link = "";
+
+        @Mixin
+        private final TextOutput output = new TextOutput();
+
+        ResumeVerb(CliContext context) {
+            super(context);
+        }
+
+        @Override
+        public Integer call() {
+            try (QuorateClient client = connectToDestroy()) {
+                client.links().resume(link);
+            }
+            terminal()
+                    .println(
+                            output.isJson()
+                                    ? Json.write(Json.object("resumed", link))
+                                    : "link " + link + " is not paused any more");
             return ExitCode.OK;
         }
     }

@@ -59,6 +59,12 @@ public interface Links {
      */
     void deleteUncopied(ReversalStatus.Uncopied topic);
 
+    /**
+     * Lets a link that a restore has paused follow its source again. It then deletes the restored records that the source has deleted,
+     * and replaces the offsets of the groups. Any other link stays as it is.
+     */
+    void resume(String link);
+
     /** Deletes a link whose topics are all promoted, and keeps those. Returns false if there was no such link. */
     boolean delete(String link);
 }

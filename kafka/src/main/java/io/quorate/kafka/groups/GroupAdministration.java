@@ -82,8 +82,17 @@ final class GroupAdministration {
         grant.service(GroupApi.class)
                 .orRefuse(
                         answer,
-                        groups -> groups.list(found -> answer.accept(found.map(
-                                all -> all.stream().map(group -> new ListedGroup().setGroupId(group.name()))))));
+                        groups -> groups.list(found -> found.orRefuse(
+                                answer, all -> addQueues(grant, all.stream().map(group -> group.name()), answer))));
+    }
+
+    private static void addQueues(Grant grant, Stream<String> groups, Consumer<Result<Stream<ListedGroup>>> answer) {
+        grant.service(QueueAdminApi.class)
+                .orRefuse(
+                        answer,
+                        admin -> admin.list(found -> answer.accept(found.map(
+                                queues -> Stream.concat(groups, queues.stream().map(queue -> queue.name()))
+                                        .map(name -> new ListedGroup().setGroupId(name))))));
     }
 
     private static void listHere(Grant grant, short version, Consumer<Result<Stream<ListedGroup>>> answer) {

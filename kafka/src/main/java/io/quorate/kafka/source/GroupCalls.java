@@ -81,7 +81,7 @@ final class GroupCalls {
     private final Set<String> topics;
     private final AnswerSize size = new AnswerSize("the groups and their offsets");
     private final Map<String, Listed> listed = new TreeMap<>();
-    
+
     /** The broker of each. */
     private final Map<String, Integer> shareGroups = new TreeMap<>();
 

@@ -55,7 +55,9 @@ record RightsCalls(Connections connections, KnownBrokers brokers, long deadlineN
     }
 
     private CompletableFuture<Void> requireGroups(Description source) {
-        return send(source, new DescribeGroupsRequest.Builder(new DescribeGroupsRequestData().setGroups(List.of(UNUSED))))
+        return send(
+                        source,
+                        new DescribeGroupsRequest.Builder(new DescribeGroupsRequestData().setGroups(List.of(UNUSED))))
                 .thenAccept(response -> require(
                         ((DescribeGroupsResponseData) response)
                                 .groups().stream()

@@ -260,6 +260,9 @@ final class Move {
         result.ifOkOrElse(
                 link -> {
                     checker.check(link);
+                    if (link.getPaused() && cluster.oneIn(2)) {
+                        region.command("resume", Region.resumption(), any -> {});
+                    }
                     link.getTopicsList().stream()
                             .filter(topic -> topic.getState() == LinkedTopic.State.STATE_HALTED && cluster.oneIn(12))
                             .map(LinkedTopic::getName)
@@ -377,6 +380,12 @@ final class Move {
         if (disasters.rot.isPresent()) {
             cluster.pass(Rot.SCRUB_MILLIS);
             region.await(() -> "the end of the quarantine", this::cureRot);
+        }
+        if (region.awaitDescription().filter(LinkDescription::getPaused).isPresent()) {
+            region.await(() -> "the end of the pause", () -> {
+                Result<Boolean> resumed = region.call(cluster.up(), Region.resumption());
+                return resumed instanceof Result.Ok || resumed.isRefusedAs(Reason.UNKNOWN_LINK);
+            });
         }
         region.await(() -> "the link to catch up: " + region.awaitDescription(), () -> hasCaughtUp(calmMillis));
         if (disasters.hasArchive()) {

@@ -80,6 +80,10 @@ final class Region {
         return of(LinkApi.class, (links, answer) -> links.promote(request, answer));
     }
 
+    static Request<Boolean> resumption() {
+        return of(LinkApi.class, (links, answer) -> links.resume(LINK, answer));
+    }
+
     static Request<Boolean> deletion() {
         DeleteLinkRequest request = DeleteLinkRequest.newBuilder().setLink(LINK).build();
         return of(LinkApi.class, (links, answer) -> links.delete(request, answer));

@@ -24,6 +24,7 @@ import io.quorate.v1.LinkedTopic;
 import io.quorate.v1.ListLinksRequest;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ResumeLinkRequest;
 import io.quorate.v1.ReverseLinkRequest;
 import io.quorate.v1.ReverseLinkResponse;
 import io.quorate.v1.UncopiedTopic;
@@ -220,6 +221,13 @@ public final class LinkCalls implements Links {
                 .setFence(topic.fence())
                 .build();
         calls.await(what, () -> new ClusterAdmin(cluster).delete(what, request));
+    }
+
+    @Override
+    public void resume(String link) {
+        String what = "resumption of link '" + link + "'";
+        var request = ResumeLinkRequest.newBuilder().setLink(link).build();
+        calls.await(what, () -> MetadataRoute.change(cluster, what, LinkServiceGrpc.getResumeLinkMethod(), request));
     }
 
     @Override

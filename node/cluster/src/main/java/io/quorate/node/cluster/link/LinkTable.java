@@ -195,6 +195,7 @@ public final class LinkTable {
                         command.getAdvance().getPromotedLink());
             case FENCE -> fence(command.getFence());
             case RESUME -> resume(command.getResume());
+            case END_PAUSE -> endPause(command.getEndPause());
             case MISSING -> noteMissing(command.getMissing());
             case DAMAGED -> {
                 onLoss(command.getDamaged().getGroupIdsList());
@@ -209,7 +210,7 @@ public final class LinkTable {
     /** Empty if the link can be created, or exists with the same source and options. */
     public Optional<Refusal> whyNotCreated(StoredLink link) {
         StoredLink known = links.get(link.getName());
-        if (known != null && !asCreated(known).equals(link)) {
+        if (known != null && !asCreated(known).toBuilder().clearPaused().build().equals(link)) {
             return Optional.of(Refusal.of(
                             Reason.LINK_EXISTS,
                             "link \"" + link.getName() + "\" exists with another source, other topics or other options")
@@ -241,6 +242,21 @@ public final class LinkTable {
             links.putIfAbsent(link.getName(), link);
         }
         return refusal;
+    }
+
+    /** The source may have deleted the very records for which the cluster is restored. A fenced or promoted link copies nothing. */
+    public static StoredLink pausedByRestore(StoredLink link) {
+        return link.toBuilder()
+                .setPaused(!link.getPromoted() && !link.getFenced())
+                .build();
+    }
+
+    private Optional<Refusal> endPause(String name) {
+        links.computeIfPresent(
+                name, (same, link) -> link.toBuilder().clearPaused().build());
+        return find(name) instanceof Result.Refused<StoredLink> unknown
+                ? Optional.of(unknown.refusal())
+                : Optional.empty();
     }
 
     private Optional<Refusal> noteMissing(ChangeLinksCommand.Missing missing) {
@@ -424,9 +440,11 @@ public final class LinkTable {
             }
         }
         wanted.forEach(next -> topics.merge(next.getTopic(), next, LinkTable::later));
-        links.computeIfPresent(
-                promotedLink,
-                (name, link) -> link.toBuilder().setPromoted(true).clearFenced().build());
+        links.computeIfPresent(promotedLink, (name, link) -> link.toBuilder()
+                .setPromoted(true)
+                .clearFenced()
+                .clearPaused()
+                .build());
         return Optional.empty();
     }
 

@@ -49,6 +49,7 @@ public record RestoredRegistry(MetadataStateMachine atPoint, MetadataStateMachin
                         .toList(),
                 links.all().stream()
                         .map(link -> StandbyRule.restored(link, users.links()))
+                        .map(LinkTable::pausedByRestore)
                         .toList(),
                 links.topicsNamed(names::contains).stream()
                         .map(LinkTable::afterBreak)

@@ -28,6 +28,10 @@ public final class LinkActions {
         return audited("ReverseLink", link, dryRun);
     }
 
+    public static Action resume(String link) {
+        return audited("ResumeLink", link, false);
+    }
+
     public static Action delete(String link) {
         return audited("DeleteLink", link, false);
     }

@@ -38,6 +38,7 @@ public final class LinkLeader {
 
     private static final long RETRY_MILLIS = 500;
     private static final long TURN_MILLIS = 20;
+    private static final long WATCH_MILLIS = 1_000;
 
     private final NodeContext node;
     private final StoredLink created;
@@ -80,11 +81,20 @@ public final class LinkLeader {
     }
 
     public void start() {
+        if (created.getPaused()) {
+            watchCopies();
+            return;
+        }
         standby.start();
         if (!isFenced()) {
             new Rounds(this).begin();
             new QueueRounds(this).begin();
         }
+    }
+
+    /** A paused link has no rounds, but its description still tells where the copies end. */
+    private void watchCopies() {
+        askCopies(copies -> after(WATCH_MILLIS, this::watchCopies));
     }
 
     public void stop() {
@@ -167,12 +177,16 @@ public final class LinkLeader {
         String why = "";
         if (now.getFenced()) {
             why = "has fenced its topics for a reversal that is not finished";
+        } else if (now.getPaused()) {
+            why = "is paused since a restore";
         } else if (states.contains(LinkedTopic.State.STATE_HALTED)) {
             why = "has halted topics";
         } else if (now.getMissingTopicsCount() > 0) {
             why = "lacks some topics of its source";
         } else if (!status.missingQueues().isEmpty()) {
             why = "may lack some queues of its source";
+        } else if (copiedTopics().stream().anyMatch(StoredLinkedTopic::getMayLackTombstones)) {
+            why = "may keep values that its source has deleted";
         } else if (!status.strandedQueues(link()).isEmpty()) {
             why = "has copied a topic anew that its queues lack";
         } else if (isCopying && node.time().millis() - Math.max(sinceMillis, now.getCopiedUntilMs()) > BEHIND_MILLIS) {

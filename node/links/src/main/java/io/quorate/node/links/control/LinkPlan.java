@@ -151,7 +151,8 @@ public final class LinkPlan {
     /** Tells why this cluster must not begin to copy with that answer to {@link Source#checkLogin}. */
     static Optional<String> whyUnsafe(NodeContext node, Result<Boolean> login) {
         return switch (login) {
-            case Result.Refused<Boolean> refused -> Optional.of(refused.refusal().message());
+            case Result.Refused<Boolean> refused ->
+                Optional.of(refused.refusal().message());
             case Result.Ok<Boolean> isDemanded ->
                 isDemanded.value() && node.registry().access().mode() != SecurityMode.ON
                         ? Optional.of(
@@ -170,7 +171,8 @@ public final class LinkPlan {
                             .add("the groups cannot be read: " + refusal.message()));
             source.findSlowness(slowness -> {
                 slowness.ifPresent(warnings::add);
-                checkQueues(selected, () -> new StandbyCheck(node, link, problems::add, warnings::add).run(source, then));
+                checkQueues(
+                        selected, () -> new StandbyCheck(node, link, problems::add, warnings::add).run(source, then));
             });
         });
     }
@@ -187,9 +189,10 @@ public final class LinkPlan {
     private void judgeQueues(List<Queue> queues) {
         queues.forEach(queue -> QueueSync.whyTaken(node, queue).ifPresent(problems::add));
         if (!queues.isEmpty()) {
-            warnings.add("queues and share groups are copied without their progress, and the source has " + queues.size()
-                    + ", such as \"" + queues.getFirst().name()
-                    + "\"; they begin at the first record here, so they repeat the finished jobs that the source still has");
+            warnings.add(
+                    "queues and share groups are copied without their progress, and the source has " + queues.size()
+                            + ", such as \"" + queues.getFirst().name()
+                            + "\"; they begin at the first record here, so they repeat the finished jobs that the source still has");
         }
     }
 }

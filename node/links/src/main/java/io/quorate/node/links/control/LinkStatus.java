@@ -26,6 +26,10 @@ import java.util.stream.Stream;
 final class LinkStatus {
     static final String MISSED = "the source has deleted records before they were copied";
 
+    static final String PAUSED =
+            "a restore has paused the link; `quorate link resume` follows the source again, which deletes"
+                    + " the restored records that it has deleted; `quorate link promote --force` keeps them, and ends the copy for good";
+
     static final String UNCONFIRMED =
             "no recent fetch has confirmed the copy, so it may differ; if that lasts, check the network and the link's rate";
 
@@ -249,6 +253,9 @@ final class LinkStatus {
         if (link.getFenced()) {
             troubles.add("a reversal has fenced the topics; repeat its command to finish it");
         }
+        if (link.getPaused()) {
+            troubles.add(PAUSED);
+        }
         sourceTrouble.ifPresent(troubles::add);
         syncTrouble.ifPresent(troubles::add);
         List<String> missing = node.registry().links().missingOf(link);
@@ -260,7 +267,9 @@ final class LinkStatus {
                         queue -> troubles.add(
                                 "queue \"" + queue.getQueue() + "\" has lost topic \"" + queue.getTopic()
                                         + "\" by its new copy, and a limit keeps that out; make room, and add the topic to the queue again"));
-        Stream.of(problems, queues.missing(), queues.differing(), groupTroubles, awaited).flatMap(List::stream).forEach(troubles::add);
+        Stream.of(problems, queues.missing(), queues.differing(), groupTroubles, awaited)
+                .flatMap(List::stream)
+                .forEach(troubles::add);
         List<StoredLinkedTopic> copied =
                 topics.stream().filter(LinkTable::isCopied).toList();
         boolean isOver = copied.isEmpty() && !topics.isEmpty();
@@ -273,6 +282,7 @@ final class LinkStatus {
                 .setClusterId(node.settings().clusterId())
                 .setPromoted(link.getPromoted())
                 .setFenced(link.getFenced())
+                .setPaused(link.getPaused())
                 .addAllMissingTopics(missing)
                 .setCopiedRevision(link.getCopiedRevision())
                 .setCopiedUntilMs(copiedUntil(topics, isOver))
@@ -331,7 +341,9 @@ final class LinkStatus {
                         .addPartitionsBuilder()
                         .addAllKept(kept)
                         .setNextOffset(copy.nextOffset())
-                        .setSourceNextOffset(presentEnds(topic, copy).map(Ends::highWatermark).orElse(-1L));
+                        .setSourceNextOffset(presentEnds(topic, copy)
+                                .map(Ends::highWatermark)
+                                .orElse(-1L));
                 troubleOf(copy).ifPresent(why -> troubles.add(copy.partition(), why));
                 copy.report()
                         .filter(report -> report.missedOffsets() > 0)

@@ -66,6 +66,10 @@ final class Promotion {
             leader.askCopies(this::force);
             return;
         }
+        if (leader.link().getPaused()) {
+            answer.accept(new Result.Refused<>(Refusal.of(Reason.CHANGE_REFUSED, LinkStatus.PAUSED)));
+            return;
+        }
         // The source may have withdrawn a right since the creation, and hide topics or groups.
         leader.checkLogin(login -> {
             if (login instanceof Result.Refused<Boolean> refused && !request.getAcceptDifferences()) {

@@ -6,8 +6,8 @@ import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.service.NodeContext;
-import io.quorate.node.groups.api.GroupOffsets.Reset.Target;
-import io.quorate.node.groups.api.GroupOffsets.Reset.To;
+import io.quorate.node.groups.api.GroupOffsets.Target;
+import io.quorate.node.groups.api.GroupOffsets.To;
 import io.quorate.node.links.source.Source;
 import io.quorate.node.links.source.SourceCalls.Queue;
 import io.quorate.node.queues.api.QueueAdminApi;
@@ -108,7 +108,8 @@ final class QueueSync {
         });
         QueueDefinition own = admin.known(queue.name()).orElse(null);
         if (own == null) {
-            // The order is final once the queue has topics. Any other setting may be refused, which must not cost the queue.
+            // The order is final once the queue has topics. Any other setting may be refused, which must not cost the
+            // queue.
             Map<String, String> order = new TreeMap<>(settings);
             order.keySet().retainAll(Set.of(QueueSetting.ORDER.name()));
             admin.create(queue.name(), List.copyOf(queue.topics()), order, onJoined::accept);
@@ -129,7 +130,8 @@ final class QueueSync {
     private void follow(Queue queue, Map<String, String> settings, Runnable then) {
         Map<String, String> changed = new TreeMap<>();
         admin.known(queue.name())
-                .filter(own -> own.topics().keySet().stream().allMatch(node.registry().links()::isLinked))
+                .filter(own ->
+                        own.topics().keySet().stream().allMatch(node.registry().links()::isLinked))
                 .ifPresent(own -> settings.forEach((name, value) -> {
                     if (!value.equals(own.settings().given().getOrDefault(name, ""))) {
                         changed.put(name, value);
@@ -140,9 +142,13 @@ final class QueueSync {
             return;
         }
         // Some settings are only valid together, and one that is refused must not keep out the others.
-        alter(queue, changed, all -> all.ifOkOrElse(
-                done -> then.run(),
-                refusal -> inOrder(changed.entrySet().iterator(), (setting, next) -> set(queue, setting, next), then)));
+        alter(
+                queue,
+                changed,
+                all -> all.ifOkOrElse(
+                        done -> then.run(),
+                        refusal -> inOrder(
+                                changed.entrySet().iterator(), (setting, next) -> set(queue, setting, next), then)));
     }
 
     private void set(Queue queue, Map.Entry<String, String> setting, Runnable then) {

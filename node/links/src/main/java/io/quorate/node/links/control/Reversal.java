@@ -109,6 +109,9 @@ public final class Reversal {
         if (other.getFenced()) {
             return refused(subject + "is fenced by a reversal in the other direction; finish that one first");
         }
+        if (other.getPaused()) {
+            return refused(subject + "cannot be reversed: " + LinkStatus.PAUSED);
+        }
         if (!own.equals(other.getSourceClusterId())) {
             return refused(subject + "copies cluster \"" + other.getSourceClusterId() + "\", not \"" + own
                     + "\"; name the source of the link");

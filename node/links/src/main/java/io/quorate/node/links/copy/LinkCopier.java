@@ -71,7 +71,7 @@ public final class LinkCopier {
             return topic == null || LinkTable.numberOf(topic) != each.number();
         });
         led.forEach((name, topic) -> partitions.computeIfAbsent(
-                name.groupId(), first -> new PartitionCopier(node, name, topic, link.getFenced(), source, wake)));
+                name.groupId(), first -> new PartitionCopier(node, name, topic, link, source, wake)));
         watchEpochs();
         wake();
     }

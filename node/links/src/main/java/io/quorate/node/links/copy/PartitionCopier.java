@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.copy;
 
+import io.quorate.internal.v1.StoredLink;
 import io.quorate.internal.v1.StoredLinkedTopic;
 import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The two checks hold for one leader epoch of the source and one connection, because a fetch is refused after either has
- * changed, or {@link #noteEpoch} tells of it. The {@link LinkCopier} makes the calls, for many partitions at once. A partition of a fenced link only looks at
+ * changed, or {@link #noteEpoch} tells of it. The {@link LinkCopier} makes the calls, for many partitions at once. A partition of a fenced or paused link only looks at
  * its log.
  *
  * <p>A partition that is behind makes one fetch early, while its last batches wait for their commit. The answer waits for that
@@ -85,7 +86,7 @@ final class PartitionCopier {
     private final NodeContext node;
     private final GroupName name;
     private final StoredLinkedTopic topic;
-    private final boolean isFenced;
+    private final StoredLink link;
     private final Source source;
     private final Runnable onIdle;
 
@@ -131,13 +132,13 @@ final class PartitionCopier {
             NodeContext node,
             GroupName name,
             StoredLinkedTopic topic,
-            boolean isFenced,
+            StoredLink link,
             Source source,
             Runnable onIdle) {
         this.node = node;
         this.name = name;
         this.topic = topic;
-        this.isFenced = isFenced;
+        this.link = link;
         this.source = source;
         this.onIdle = onIdle;
         this.pausedUntilNanos = node.loop().clock().nanoTime();
@@ -264,7 +265,9 @@ final class PartitionCopier {
                     LinkState state = progress.state();
                     if (state.isReleased() || !state.halt().isEmpty()) {
                         end(state.isReleased() ? "it was promoted before a recovery or a restore" : state.halt());
-                    } else if (isFenced) {
+                    } else if (link.getPaused()) {
+                        pause(PAUSE_MILLIS);
+                    } else if (link.getFenced()) {
                         node.partitions()
                                 .tail(
                                         name,

@@ -15,6 +15,8 @@ import io.quorate.v1.ListLinksRequest;
 import io.quorate.v1.ListLinksResponse;
 import io.quorate.v1.PromoteLinkRequest;
 import io.quorate.v1.PromoteLinkResponse;
+import io.quorate.v1.ResumeLinkRequest;
+import io.quorate.v1.ResumeLinkResponse;
 import io.quorate.v1.ReverseLinkRequest;
 import io.quorate.v1.ReverseLinkResponse;
 
@@ -53,6 +55,15 @@ final class LinkGrpcService extends LinkServiceGrpc.LinkServiceImplBase {
     @Override
     public void reverseLink(ReverseLinkRequest request, StreamObserver<ReverseLinkResponse> client) {
         Answers.serve(client, LinkApi.class, links -> links.reverse(request, Answers.to(client, state -> state)));
+    }
+
+    @Override
+    public void resumeLink(ResumeLinkRequest request, StreamObserver<ResumeLinkResponse> client) {
+        Answers.serve(
+                client,
+                LinkApi.class,
+                links -> links.resume(
+                        request.getLink(), Answers.to(client, done -> ResumeLinkResponse.getDefaultInstance())));
     }
 
     @Override

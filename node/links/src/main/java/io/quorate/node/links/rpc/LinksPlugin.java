@@ -53,6 +53,8 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                         LinkServiceGrpc.getReverseLinkMethod(),
                         request -> LinkActions.reverse(request.getLink().getName(), request.getDryRun()))
                 .post("/v1/link-reversals", "Turn the source of a link into its copy");
+        calls.add(LinkServiceGrpc.getResumeLinkMethod(), request -> LinkActions.resume(request.getLink()))
+                .post("/v1/links/{link}/resume", "Let a restored link follow its source again");
         calls.add(LinkServiceGrpc.getDeleteLinkMethod(), request -> LinkActions.delete(request.getLink()))
                 .delete("/v1/links/{link}", "Delete a link");
     }
@@ -77,7 +79,9 @@ public record LinksPlugin(LinkSources sources) implements Plugin {
                         gauge(
                                 "quorate_link_offsets_behind",
                                 "The offsets that the source of a link has, and that are not copied yet. Only the metadata leader has it, and only while it knows the ends of all partitions on both sides.",
-                                links.stream().filter(LinkDescription::hasOffsetsBehind).toList(),
+                                links.stream()
+                                        .filter(LinkDescription::hasOffsetsBehind)
+                                        .toList(),
                                 LinkDescription::getOffsetsBehind),
                         gauge(
                                 "quorate_link_halted_topics",

@@ -28,6 +28,8 @@ public interface LinkApi extends ServiceApi<LinkApi> {
 
     void reverse(ReverseLinkRequest request, Consumer<Result<ReverseLinkResponse>> answer);
 
+    void resume(String link, Consumer<Result<Boolean>> answer);
+
     /** Answers whether the link has existed. */
     void delete(DeleteLinkRequest request, Consumer<Result<Boolean>> answer);
 

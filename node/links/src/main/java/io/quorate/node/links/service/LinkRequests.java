@@ -9,6 +9,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.cluster.link.LinkChange;
 import io.quorate.node.cluster.metadata.TopicName;
 import io.quorate.node.cluster.service.NodeContext;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.links.control.LinkLeader;
 import io.quorate.node.links.control.LinkPlan;
 import io.quorate.node.links.control.Reversal;
@@ -211,6 +212,23 @@ final class LinkRequests implements LinkApi {
                                 () -> withSource(link.getName(), answer, (source, done) -> new Reversal(
                                                 node, source, request, leaders, done)
                                         .start())));
+    }
+
+    @Override
+    public void resume(String link, Consumer<Result<Boolean>> answer) {
+        LinkChange change =
+                new LinkChange(ChangeLinksCommand.newBuilder().setEndPause(link).build());
+        whenLeading(answer, () -> {
+            if (node.features().isOn(Feature.PAUSED_LINKS)) {
+                node.metadata().changeLinks(change, answer);
+            } else {
+                answer.accept(new Result.Refused<>(Refusal.of(
+                        Reason.FEATURE_NOT_ENABLED,
+                        "resuming a link needs feature level " + Feature.PAUSED_LINKS.level()
+                                + ", the cluster is at level " + node.registry().featureLevel()
+                                + "; start every node with a release that has it")));
+            }
+        });
     }
 
     @Override

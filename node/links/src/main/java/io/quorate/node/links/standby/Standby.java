@@ -100,7 +100,7 @@ public final class Standby {
 
     /** Holds the link's time back to that of the users and rules, and adds the reasons. */
     public LinkDescription amend(LinkDescription description) {
-        if (!follows()) {
+        if (!follows() || link.getPaused()) {
             return description;
         }
         LinkDescription.Builder amended = description.toBuilder()

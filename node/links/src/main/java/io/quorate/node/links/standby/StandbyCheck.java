@@ -77,7 +77,6 @@ public record StandbyCheck(NodeContext node, StoredLink link, Consumer<String> p
                             + some(local));
         }
         found.plan().leftOut().forEach(warnings);
-        found.whyOpen().ifPresent(warnings);
     }
 
     private static boolean isRemoval(AccessChange change) {

@@ -295,7 +295,8 @@ public final class ModelSource {
         return all.stream()
                 .map(queue -> new Queue(
                         queue.name(),
-                        new TreeSet<>(queue.topics().stream().filter(names::contains).toList()),
+                        new TreeSet<>(
+                                queue.topics().stream().filter(names::contains).toList()),
                         queue.settings()))
                 .filter(queue -> !queue.topics().isEmpty())
                 .toList();

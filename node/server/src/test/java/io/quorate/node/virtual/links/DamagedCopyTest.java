@@ -178,6 +178,7 @@ class DamagedCopyTest {
         ClusterRestore.plan(cluster.node(1).disk(), DATA, first.bucket, request, RestorePoint.Workers.ONE, nowMillis)
                 .run(1, nowMillis, bytes -> {});
         first.start();
+        linked.resume();
 
         assertHaltsUntilCopiedAnew();
         assertOtherTopicFollows();

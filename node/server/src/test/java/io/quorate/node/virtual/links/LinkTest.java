@@ -620,6 +620,7 @@ class LinkTest {
         linked.awaitCopied();
 
         assertEquals(isDoubted, linked.obstacles().contains("delete.retention.ms"));
+        assertEquals(isDoubted, warnings().contains("may keep values that its source has deleted"));
     }
 
     // ---- the promotion

@@ -242,6 +242,10 @@ final class LinkedCluster {
                 .deleteTopic(topic.getName(), topic.getGroupId(), topic.getFence(), answer));
     }
 
+    void resume() {
+        this.<Boolean>ask((links, answer) -> links.resume(LINK, answer)).value();
+    }
+
     Answer<Boolean> delete() {
         return ask((links, answer) ->
                 links.delete(DeleteLinkRequest.newBuilder().setLink(LINK).build(), answer));

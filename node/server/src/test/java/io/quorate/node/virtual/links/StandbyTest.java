@@ -325,7 +325,7 @@ class StandbyTest {
         atSource(user("billing"), new AccessChange.SetMode(SecurityMode.ON, "root"));
         CreateLinkResponse created = create();
         assertTrue(created.getCreated());
-        Stream.of("at the source: billing", "these names: root", "quorate security enable")
+        Stream.of("at the source: billing", "these names: root")
                 .forEach(text -> assertTrue(created.getWarningsList().toString().contains(text), created::toString));
         link.awaitTrouble("quorate security enable");
 
