@@ -46,9 +46,6 @@ final class Failover {
     private final Region standby;
     private final UncheckedCluster cluster;
 
-    /** Large results let a link with a rate fall behind on them. */
-    private final int resultBytes;
-
     /** By name: when each job was acknowledged. */
     private final Map<String, Long> jobs = new TreeMap<>();
 
@@ -57,6 +54,9 @@ final class Failover {
 
     /** The latest "copied until" that the link has told for both topics. */
     private long promisedMillis;
+
+    /** Large results let a link with a rate fall behind on them. */
+    private int resultBytes = 10;
 
     private boolean isCut;
 
@@ -69,7 +69,6 @@ final class Failover {
         this.source = source;
         this.standby = standby;
         cluster = source.cluster;
-        resultBytes = cluster.any(List.of(10, 3_000, 3_000));
         FarCluster remote = new FarCluster(cluster, cluster.any(List.of(2, 15, 50)), () -> !isCut);
         standby.cluster.nodes.forEach(
                 node -> node.call(loop -> name -> new Result.Ok<>(new QuorateSource(loop, remote))));
@@ -78,7 +77,7 @@ final class Failover {
     /** Returns when the faults have ended, in ms. */
     long run() {
         found();
-        for (int left = 1 + cluster.prng.nextInt(3); left > 0; left--) {
+        for (int left = 1 + cluster.prng.nextInt(2); left > 0; left--) {
             work(500 + cluster.prng.nextInt(2_000), true);
             isCut = cluster.oneIn(4);
             if (!isCut) {
@@ -89,7 +88,11 @@ final class Failover {
             source.faults.end();
             standby.faults.end();
         }
-        work(cluster.prng.nextInt(4_000), cluster.oneIn(2));
+        if (!cluster.oneIn(4)) {
+            copyBacklog();
+            resultBytes = 4_000;
+        }
+        work(2_000 + cluster.prng.nextInt(5_000), cluster.oneIn(4));
         source.note("! is lost");
         isCut = true;
         source.faults.endForGood();
@@ -109,11 +112,12 @@ final class Failover {
                 Map.of(QueueSetting.LOCK_MS.name(), "1000"), List.of(JOBS.topic()), List.of(), true, false);
         source.<QueueDefinition>await(
                 "the queue", Region.of(QueueAdminApi.class, (admin, answer) -> admin.alter(QUEUE, queue, answer)));
+        int bytesPerSecond = cluster.any(List.of(0, 2_000, 2_000, 4_000));
+        standby.note("> create, with " + bytesPerSecond + " bytes a second");
         standby.await(
                 "the link",
-                Region.creation(CreateLinkRequest.newBuilder()
-                        .setSelection(Region.ALL)
-                        .setMaxBytesPerSecond(cluster.any(List.of(0, 8_000, 20_000)))),
+                Region.creation(
+                        CreateLinkRequest.newBuilder().setSelection(Region.ALL).setMaxBytesPerSecond(bytesPerSecond)),
                 CreateLinkResponse::getCreated);
         standby.await("the first copy", Region.description(), link -> Region.covers(link, TOPICS));
         standby.<QueueDefinition>await(
@@ -129,8 +133,7 @@ final class Failover {
     private void work(int millis, boolean hasNewJobs) {
         for (int left = millis; left > 0; left -= Region.STEP_MILLIS) {
             if (hasNewJobs && cluster.oneIn(2)) {
-                String name = "job" + values++;
-                append(source, JOBS, name, name, () -> jobs.put(name, cluster.wallMillis()));
+                appendJob();
             }
             takeJobs(source);
             if (cluster.oneIn(5)) {
@@ -138,6 +141,21 @@ final class Failover {
             }
             cluster.pass(Region.STEP_MILLIS);
         }
+    }
+
+    private void appendJob() {
+        String name = "job" + values++;
+        append(source, JOBS, name, name, () -> jobs.put(name, cluster.wallMillis()));
+    }
+
+    /** "Copied until" then covers many jobs whose results come later. */
+    private void copyBacklog() {
+        for (int left = 40; left > 0; left--) {
+            appendJob();
+            cluster.pass(Region.STEP_MILLIS);
+        }
+        long nowMillis = cluster.wallMillis();
+        onDescribed(standby.await("the backlog", Region.description(), link -> link.getCopiedUntilMs() > nowMillis));
     }
 
     /** A promise stays, also if a new leader of the registry does not know it. */
@@ -163,7 +181,7 @@ final class Failover {
         UncheckedNode node = cluster.any(region.cluster.up());
         ReceiveRequest request = ReceiveRequest.newBuilder()
                 .setQueue(QUEUE)
-                .setMaxRecords(50)
+                .setMaxRecords(region == source ? 1 : 50)
                 .setWaitMs(0)
                 .setSettle(Settlements.newBuilder().addAllAccept(finished))
                 .build();
@@ -201,6 +219,7 @@ final class Failover {
         open.removeIf(name -> jobs.getOrDefault(name, 0L) >= promisedMillis);
         open.removeAll(namesIn(RESULTS));
         Set<String> kept = namesIn(JOBS);
+        standby.note("has the jobs " + kept + ", and lacks the results of " + open);
         open.forEach(name -> Violation.require(
                 kept.contains(name),
                 Invariant.COPIED_UNTIL_IS_TRUE,

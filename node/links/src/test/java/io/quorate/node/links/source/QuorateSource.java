@@ -242,7 +242,7 @@ public final class QuorateSource implements SourceCalls {
                                 0,
                                 false,
                                 Freshness.of(ReadConsistency.LEADER).withCommitted(true));
-                        Fetch fetch = new Fetch(offset, marks, done);
+                        Fetch fetch = new Fetch(offset, maxBytes, marks, done);
                         node.read(nameOf(target), spec, fetch).ifOkOrElse(session -> {}, fetch::onRefused);
                     }
                 },
@@ -255,8 +255,11 @@ public final class QuorateSource implements SourceCalls {
         private final Consumer<Result<Fetched>> done;
         private final List<LinkStep.Piece> pieces = new ArrayList<>();
 
-        Fetch(long offset, Marks before, Consumer<Result<Fetched>> done) {
+        private long leftBytes;
+
+        Fetch(long offset, int maxBytes, Marks before, Consumer<Result<Fetched>> done) {
             this.offset = offset;
+            this.leftBytes = maxBytes;
             this.before = before;
             this.done = done;
         }
@@ -271,8 +274,13 @@ public final class QuorateSource implements SourceCalls {
             try {
                 for (StoredBatch batch : slice.batches()) {
                     for (RecordCursor record = batch.open().cursor(); record.next(); ) {
-                        if (record.offset() >= offset && record.offset() < before.stableOffset()) {
+                        if (leftBytes > 0 && record.offset() >= offset && record.offset() < before.stableOffset()) {
                             pieces.add(pieceOf(record, batch.generation()));
+                            leftBytes -= pieces.getLast()
+                                    .batch()
+                                    .orElseThrow()
+                                    .payload()
+                                    .size();
                         }
                     }
                 }
@@ -298,7 +306,9 @@ public final class QuorateSource implements SourceCalls {
 
         @Override
         public void onEnd(Marks marks) {
-            pieces.add(new LinkStep.Piece((int) before.generation(), before.stableOffset(), Optional.empty()));
+            if (leftBytes > 0) {
+                pieces.add(new LinkStep.Piece((int) before.generation(), before.stableOffset(), Optional.empty()));
+            }
             done.accept(new Result.Ok<>(new Fetched(endsOf(before), pieces)));
         }
 
