@@ -95,7 +95,7 @@ public final class BaseKeeper {
         this.local = new LocalBase(replica, node.files, this::onHeld);
         this.members = new Members(replica);
         this.gate = new Gate(replica);
-        this.loss = new BaseLoss(replica, node, local, members, base -> tiering.map(
+        this.loss = new BaseLoss(replica, node, local, members, partition::heldOffset, base -> tiering.map(
                         found -> tieringPolicy().retainedOffset(found, base))
                 .orElse(0L));
     }

@@ -2,23 +2,28 @@
 package io.quorate.node.replication.compaction;
 
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.Compaction;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.feature.Feature;
 import io.quorate.node.replication.archive.Archive;
 import io.quorate.node.replication.base.HeldBase;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
 import io.quorate.node.replication.base.Salvage;
 import io.quorate.node.replication.base.StepName;
+import io.quorate.node.replication.bucket.BucketException;
 import io.quorate.node.replication.bucket.BucketShelf;
 import io.quorate.node.replication.group.LossRequest;
 import io.quorate.node.replication.group.MemberId;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.replica.Replica;
+import io.quorate.node.replication.sweep.Recompaction;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.NodeId;
 import io.quorate.raft.log.TermStarts;
@@ -27,7 +32,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,6 +58,7 @@ final class BaseLoss {
     private final Compactor node;
     private final LocalBase local;
     private final Members members;
+    private final LongSupplier heldOffset;
     private final ToLongFunction<Manifest> retainedOffset;
     private final StandInCheck check;
 
@@ -70,28 +79,37 @@ final class BaseLoss {
     /** Whether the topic's settings show that it is or was compacted. True until they are known. */
     private boolean isSetToCompact = true;
 
+    /** Empty while compaction is off. */
+    private Optional<Compaction> compaction = Optional.empty();
+
     /** Empty unless the base is lost, and they are read. */
     private Optional<Remains> remains = Optional.empty();
 
     /** Whether an operator has accepted the loss of the base, at a time when the archive was known to lack a pack. */
     private boolean isFlawAccepted;
 
-    /** @param retainedOffset tells from where on the local retention keeps the records of a base; 0 unless the topic is tiered */
+    /**
+     * @param heldOffset tells from where on a queue needs the records
+     * @param retainedOffset tells from where on the local retention keeps the records of a base; 0 unless the topic is tiered
+     */
     BaseLoss(
             Replica replica,
             Compactor node,
             LocalBase local,
             Members members,
+            LongSupplier heldOffset,
             ToLongFunction<Manifest> retainedOffset) {
         this.replica = replica;
         this.node = node;
         this.local = local;
         this.members = members;
+        this.heldOffset = heldOffset;
         this.retainedOffset = retainedOffset;
         this.check = new StandInCheck(replica);
     }
 
     void configure(TopicSettings topic) {
+        compaction = topic.compaction();
         isSetToCompact = topic.asksForCompaction() || topic.given().containsKey(TopicSetting.COMPACTION.name());
     }
 
@@ -320,8 +338,79 @@ final class BaseLoss {
         local.claim();
         local.offload(
                 () -> Salvage.nextName(local.shelf(), term, random),
-                name -> local.install(mended.successor(name, mended.lastEntry()), local::release, onFault),
+                name -> {
+                    Runnable takeAsItIs =
+                            () -> local.install(mended.successor(name, mended.lastEntry()), local::release, onFault);
+                    List<Pack> packs = packsToSweep(mended);
+                    if (packs.isEmpty()) {
+                        takeAsItIs.run();
+                    } else {
+                        sweepFirst(mended, packs, name, takeAsItIs, onFault);
+                    }
+                },
                 onFault);
+    }
+
+    /** The first packs of an archived base, if they may have values that a sweep has erased, and the disk has room for them. */
+    private List<Pack> packsToSweep(Manifest mended) {
+        HeldBase held = replica.base();
+        if (compaction.isEmpty() || !(held.isLost() || Archive.isCompactedFurther(held.manifest(), mended))) {
+            return List.of();
+        }
+        Schedule schedule = new Schedule(compaction.get(), replica.context().time());
+        List<Pack> packs = mended.packs().stream()
+                .takeWhile(pack -> {
+                    Manifest alone = mended.withPacks(List.of(pack), pack.nextOffset());
+                    return schedule.maySweep(alone) && !schedule.waitsForQueue(alone, heldOffset.getAsLong());
+                })
+                .toList();
+        boolean hasDirty = packs.stream().anyMatch(pack -> pack.nextOffset() > mended.sweptOffset());
+        long bytes = packs.stream().mapToLong(Pack::bytes).sum();
+        // The indexed packs stay until the swept ones are held.
+        return hasDirty && replica.context().disk().space().hasRoomForStep(2 * bytes) ? packs : List.of();
+    }
+
+    /** As for a step, the settings count only after the registry's barrier. */
+    private void sweepFirst(
+            Manifest mended, List<Pack> packs, StepName name, Runnable takeAsItIs, Consumer<StorageException> onFault) {
+        long term = replica.core().term();
+        Optional<Compaction> begunWith = compaction;
+        BooleanSupplier isWanted = () -> local.isInUse() && replica.leads(term) && compaction.equals(begunWith);
+        Recompaction work = new Recompaction(
+                local.shelf(),
+                mended,
+                packs,
+                name,
+                node.limits.withRecordTimes(replica.context().features().isOn(Feature.RECORD_TIMES_IN_PACKS)));
+        node.registry.whenCurrent(isCurrent -> sweepOn(work, () -> isCurrent && isWanted.getAsBoolean(), fault -> {
+            ArchiveTrouble.Kind kind = BucketException.kindOf(fault);
+            // No sweep can pass such a pack, and the other records must not wait for ever.
+            if ((kind == ArchiveTrouble.Kind.MISSING || kind == ArchiveTrouble.Kind.DAMAGED)
+                    && isWanted.getAsBoolean()) {
+                takeAsItIs.run();
+            } else {
+                onFault.accept(fault);
+            }
+        }));
+    }
+
+    private void sweepOn(Recompaction work, BooleanSupplier isWanted, Consumer<StorageException> onFault) {
+        Executor background = replica.context().backgroundExecutor();
+        if (!isWanted.getAsBoolean()) {
+            local.tidy(background, work::close, local::release);
+            return;
+        }
+        BucketShelf folder = folder();
+        replica.context()
+                .loop()
+                .offload(
+                        node.archive.orElseThrow().setup().uploads(),
+                        () -> Archive.contained(folder, work::work),
+                        swept -> swept.filter(base -> isWanted.getAsBoolean())
+                                .ifPresentOrElse(
+                                        base -> local.install(base, local::release, fault -> local.release()),
+                                        () -> sweepOn(work, isWanted, onFault)),
+                        fault -> local.tidy(background, work::close, () -> onFault.accept(fault)));
     }
 
     /** A whole base in which the archive's packs stand in for the damaged ones, or for all. It has no snapshot that is damaged. */

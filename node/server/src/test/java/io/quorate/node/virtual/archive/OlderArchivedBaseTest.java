@@ -174,6 +174,26 @@ class OlderArchivedBaseTest {
         cluster.running().forEach(node -> assertEquals(List.of(), CompactedTopic.filesWith(node, SECRET)));
     }
 
+    @ParameterizedTest(name = "the manifest is lost: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("sweeps that base before it serves it, so that no reader gets an erased value;")
+    void sweepsFirst(boolean isManifestLost) {
+        compactWithoutArchive();
+        if (isManifestLost) {
+            loseFiles(Manifest.SUFFIX);
+        } else {
+            damagePack();
+        }
+        assertWaits();
+
+        refusalOfLoss(Set.of(3));
+        cluster.await("the repair", () -> topic.base(topic.leader()).isWhole());
+
+        Manifest first = topic.base(topic.leader()).manifest();
+        assertEquals(first.floor(), first.sweptOffset());
+        assertFalse(servesSecret());
+    }
+
     @Test
     @DisplayName("is named by the status, with the node that it waits for")
     void status() {
