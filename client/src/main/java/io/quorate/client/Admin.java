@@ -240,7 +240,26 @@ public interface Admin {
      */
     record RestoreInfo(String stage, Instant at, long bytes, long copiedBytes, List<String> plan) {}
 
-    record TailInfo(long lowWatermark, long highWatermark, long generation) {}
+    /** @param largeHoles those that restores, recoveries and forced promotions have left, the oldest first */
+    record TailInfo(long lowWatermark, long highWatermark, long generation, List<Hole> largeHoles) {
+        /** @param toOffset exclusive */
+        public record Hole(long fromOffset, long toOffset) {}
+
+        public TailInfo(long lowWatermark, long highWatermark, long generation) {
+            this(lowWatermark, highWatermark, generation, List.of());
+        }
+
+        /** Counts the kept records in a range. The small holes of compaction and of aborted transactions count too. */
+        public long recordsBetween(long fromOffset, long toOffset) {
+            long from = Math.max(fromOffset, lowWatermark);
+            long to = Math.min(toOffset, highWatermark);
+            return Math.max(0, to - from)
+                    - largeHoles.stream()
+                            .mapToLong(hole ->
+                                    Math.max(0, Math.min(to, hole.toOffset()) - Math.max(from, hole.fromOffset())))
+                            .sum();
+        }
+    }
 
     record ClusterInfo(
             String clusterId,

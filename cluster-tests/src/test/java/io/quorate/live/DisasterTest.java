@@ -43,7 +43,7 @@ class DisasterTest {
     private static final String OUTPUT = "streams-out";
     private static final String CHANGELOG = "count-by-key-counts-changelog";
 
-    /** New orders get the offsets of lost ones, but not their numbers. So a reader that skips them is noticed. */
+    /** New orders do not get the numbers of lost ones. So a reader that skips them is noticed. */
     private static final int FIRST_NEW_ORDER = 1_000_000;
 
     /** At a higher rate, the transactions of the writer and of Streams keep cold nodes busy all the time. */
@@ -109,6 +109,8 @@ class DisasterTest {
                         "a lost order is billed and counted",
                         () -> old.billedAndCommitted().contains(lost)
                                 && numbers(client, OUTPUT).contains(lost));
+                // Only a clean stop leaves a checkpoint, with which the next start trusts the counts in its directory.
+                streams.finish();
                 cluster.destroyNodes();
             }
         }

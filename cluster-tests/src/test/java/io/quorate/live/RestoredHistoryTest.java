@@ -57,6 +57,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.LogTruncationException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -66,7 +67,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The backup has two records, the readers have seen four, and after the restore the log has grown to six. */
+/** The backup has two records, the readers have seen four, and after the restore four new ones follow a hole. */
 @Tag("sockets")
 @DisplayName("After a restore from a backup,")
 @Timeout(120)
@@ -92,6 +93,7 @@ class RestoredHistoryTest {
     private static KafkaConsumer<String, String> kafka;
     private static CompletableFuture<Ran> command;
     private static StoredCheckpoint lost;
+    private static long firstNew;
     private static String token;
     private static List<String> eventIds;
 
@@ -127,6 +129,7 @@ class RestoredHistoryTest {
         raiseGeneration(data);
         cluster.node(1).restart();
         append(NEW);
+        firstNew = client.admin().tail(TOPIC, 0).highWatermark() - NEW.size();
     }
 
     private static void readAll() throws Exception {
@@ -223,18 +226,17 @@ class RestoredHistoryTest {
         ConsumerConfig withoutGenerations =
                 ConsumerConfig.DEFAULT.withCheckpoints(partition -> Optional.of(lost.checkpoint()));
         try (GroupConsumer older = client.consumer("shop", TOPIC, withoutGenerations)) {
-            assertToldOfChange(() -> older.poll(POLL));
+            assertToldOfChange(() -> older.poll(POLL), firstNew);
         }
         try (GroupConsumer second = client.consumer("shop", TOPIC, ConsumerConfig.DEFAULT)) {
             List<ConsumedRecord> records = take(4, () -> second.poll(POLL));
-            assertEquals(2, records.get(0).offset());
+            assertEquals(firstNew, records.get(0).offset());
             assertTrue(records.get(0).origin().afterChangedHistory());
-            // The offset of the old commit again, but after another record.
             second.commit(List.of(records.get(1).checkpoint()));
-            second.seek(ORDERS, Position.offset(4));
+            second.seek(ORDERS, Position.offset(firstNew + 2));
         }
         try (GroupConsumer third = client.consumer("shop", TOPIC, ConsumerConfig.DEFAULT)) {
-            assertEquals(4, take(2, () -> third.poll(POLL)).get(0).offset());
+            assertEquals(firstNew + 2, take(2, () -> third.poll(POLL)).get(0).offset());
         }
     }
 
@@ -303,7 +305,49 @@ class RestoredHistoryTest {
         }
     }
 
+    @Test
+    @DisplayName("a reader with only the offset of a lost record gets all new records, in each protocol")
+    void onlyOffset() throws Exception {
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        assertEquals(0, quorate(printed, "read", "orders/0", "--from", "4").exitCode());
+        assertEquals(NEW, printed.toString(UTF_8).lines().toList());
+        assertEquals(
+                4,
+                get("/v1/topics/orders/partitions/0/records?offset=4")
+                        .body()
+                        .lines()
+                        .count());
+        try (KafkaConsumer<String, String> plain = kafkaConsumer("latest")) {
+            plain.seek(FOR_KAFKA, 4);
+            assertEquals(NEW, take(4, () -> values(plain)));
+        }
+    }
+
+    @Test
+    @DisplayName("Kafka Streams is told that the checkpoint of a store with lost records is out of range")
+    void stateStore() {
+        try (KafkaConsumer<String, String> restoring = kafkaConsumer("none", "app-StateUpdater-1-restore-consumer")) {
+            restoring.seek(FOR_KAFKA, 4);
+            assertThrows(OffsetOutOfRangeException.class, () -> take(1, () -> values(restoring)));
+
+            restoring.seek(FOR_KAFKA, 2);
+            assertEquals(NEW, take(4, () -> values(restoring)));
+        }
+    }
+
+    @Test
+    @DisplayName("the counts of records leave out the hole")
+    void counts() throws Exception {
+        assertEquals(6, client.admin().tail(TOPIC, 0).recordsBetween(0, Long.MAX_VALUE));
+        String summaries = get("/v1/summaries/partitions?topic=orders").body();
+        assertTrue(summaries.contains("\"records\":\"6\""), summaries);
+    }
+
     private static void assertToldOfChange(Supplier<List<?>> poll) {
+        assertToldOfChange(poll, 2);
+    }
+
+    private static void assertToldOfChange(Supplier<List<?>> poll, long nextOffset) {
         QuorateException told = Await.value("a refusal that lasts", LIMIT, () -> {
             try {
                 assertEquals(List.of(), poll.get());
@@ -313,7 +357,8 @@ class RestoredHistoryTest {
             }
         });
         assertEquals(QuorateException.Kind.HISTORY_CHANGED, told.kind(), told.getMessage());
-        assertEquals(Map.of("next_offset", "2", "topic", TOPIC, "partition", "0"), told.metadata());
+        assertEquals(
+                Map.of("next_offset", Long.toString(nextOffset), "topic", TOPIC, "partition", "0"), told.metadata());
     }
 
     private static <T> List<T> take(int count, Supplier<List<T>> poll) {
@@ -334,10 +379,16 @@ class RestoredHistoryTest {
     }
 
     private static KafkaConsumer<String, String> kafkaConsumer(String reset) {
+        return kafkaConsumer(reset, "reader");
+    }
+
+    private static KafkaConsumer<String, String> kafkaConsumer(String reset, String clientId) {
         KafkaConsumer<String, String> opened = new KafkaConsumer<>(
                 Map.of(
                         "bootstrap.servers",
                         cluster.kafkaAddress(),
+                        "client.id",
+                        clientId,
                         "auto.offset.reset",
                         reset,
                         "fetch.max.wait.ms",

@@ -12,6 +12,8 @@ import io.quorate.cli.output.Json;
 import io.quorate.cli.output.TextOutput;
 import io.quorate.logstore.StorageException;
 import io.quorate.logstore.io.NioDisk;
+import io.quorate.node.api.Breaks;
+import io.quorate.node.api.Marks;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.archive.restore.ClusterRestore;
 import io.quorate.node.archive.restore.Folder;
@@ -317,9 +319,11 @@ final class RehearseVerb extends Verb {
             TopicPartition partition = new TopicPartition(
                     topic.name(), number, topic.partitions().get(number).groupId());
             attempt(labelOf(partition), () -> {
-                long found = node.awaitServed(partition).highWatermark();
+                Marks marks = node.awaitServed(partition);
+                long found = marks.highWatermark();
                 long archived = restore.nextOffsetOf(partition.groupId());
-                if (found != archived) {
+                // A restore leaves a hole, unless the partition follows a link.
+                if (found != archived && found != Breaks.offsetAfter(archived, marks.breakGeneration())) {
                     throw new NodeReader.UnreadableException(
                             "ends at offset " + found + ", and its archive at " + archived);
                 }

@@ -7,6 +7,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.GroupPosition;
 import io.quorate.client.consumer.TopicPartition;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -27,13 +28,13 @@ final class GroupPrice {
                 + ", or reads everything again" + notCounted(committed));
     }
 
-    /** @param before the committed offsets */
-    static List<String> ofReset(String group, Map<TopicPartition, Long> before, List<GroupPosition> after) {
+    static List<String> ofReset(String group, List<GroupPosition> before, List<GroupPosition> after) {
+        Map<TopicPartition, Long> earlier = new HashMap<>();
+        before.forEach(at -> earlier.put(at.partition(), placeOf(at)));
         long skipped = 0;
         long repeated = 0;
         for (GroupPosition at : after) {
-            long step =
-                    kept(at.commit().orElseThrow().offset(), at) - kept(before.getOrDefault(at.partition(), 0L), at);
+            long step = kept(placeOf(at), at) - kept(earlier.getOrDefault(at.partition(), 0L), at);
             skipped += Math.max(0, step);
             repeated += Math.max(0, -step);
         }
@@ -57,6 +58,13 @@ final class GroupPrice {
             }
             return List.of(change + "; this user may not count the records that it affects");
         }
+    }
+
+    /** The committed offset plus the large holes after it, which the lag leaves out. So two places differ by records. */
+    private static long placeOf(GroupPosition at) {
+        return at.lag().isPresent() && at.highWatermark().isPresent()
+                ? at.highWatermark().getAsLong() - at.lag().getAsLong()
+                : at.commit().map(GroupPosition.Commit::offset).orElse(0L);
     }
 
     /** The nearest offset within the log. Records that are trimmed or not yet written are neither skipped nor repeated. */

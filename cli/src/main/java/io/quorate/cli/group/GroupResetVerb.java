@@ -57,12 +57,15 @@ final class GroupResetVerb extends ClientVerb {
         ResetTargets wanted = options.targets(targets, terminal());
         try (QuorateClient client = options.isDryRun() ? connect() : connectToDestroy()) {
             List<OffsetReset> resets = wanted.resets(client);
-            Map<TopicPartition, Long> before = committed(client.groups());
+            List<GroupPosition> positions = positions(client.groups());
+            Map<TopicPartition, Long> before = positions.stream()
+                    .flatMap(position -> position.checkpoint().stream())
+                    .collect(Collectors.toMap(Checkpoint::partition, Checkpoint::nextOffset));
             // A group without offsets has none to lose.
             if (!options.isDryRun() && !before.isEmpty()) {
                 confirmation.require(
                         terminal(),
-                        GroupPrice.ofReset(name, before, client.groups().previewReset(name, resets)));
+                        GroupPrice.ofReset(name, positions, client.groups().previewReset(name, resets)));
             }
             print(
                     before,
@@ -74,18 +77,16 @@ final class GroupResetVerb extends ClientVerb {
         return ExitCode.OK;
     }
 
-    private Map<TopicPartition, Long> committed(Groups groups) {
+    private List<GroupPosition> positions(Groups groups) {
         try {
-            return groups.describe(name).positions().stream()
-                    .flatMap(position -> position.checkpoint().stream())
-                    .collect(Collectors.toMap(Checkpoint::partition, Checkpoint::nextOffset));
+            return groups.describe(name).positions();
         } catch (QuorateException e) {
             if (e.kind() != QuorateException.Kind.UNKNOWN_GROUP || targets.isEmpty()) {
                 throw e;
             }
             // The name may be misspelled.
             terminal().error("there is no group " + name + " yet: a reset creates it");
-            return Map.of();
+            return List.of();
         }
     }
 

@@ -27,8 +27,8 @@ import picocli.CommandLine.Parameters;
         header = "Let a stopped node continue with a copy or a backup of its data directory.",
         description = {
             "Only for restoring a whole cluster: run this on the data directory of every node, and then start the nodes."
-                    + " Records that are in no backup are lost. So are records that are in some backups only, unless the nodes"
-                    + " with the newest backups start first.",
+                    + " Records that are in no backup are lost. The cluster waits for all its nodes, and goes on from the newest"
+                    + " backups.",
             "Readers that have seen lost records are told so. Nodes that were not restored cannot join.",
             DirectoryAdvice.INSTEAD_OF_ADOPTING,
             "Adopt all copies with the same release. If you restore a backup twice, keep the nodes of the first restore"
@@ -43,8 +43,9 @@ final class NodeAdoptVerb extends Verb {
             names = "--without",
             paramLabel = "ID",
             split = ",",
-            description = "Removed nodes that stay off for good. The cluster may wait for other removed nodes, because"
-                    + " their older copies could elect a second leader.")
+            description =
+                    "Nodes for which the cluster does not wait. Records that only their backups have are lost. Name removed nodes"
+                            + " too, and keep those off: their older copies could elect a second leader.")
     private List<Integer> leftOut = new ArrayList<>();
 
     @Mixin

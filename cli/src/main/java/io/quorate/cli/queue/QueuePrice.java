@@ -4,6 +4,8 @@ package io.quorate.cli.queue;
 import static io.quorate.cli.base.Confirmation.count;
 
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.node.api.LargeHoles;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.v1.GetQueueStatusResponse;
 import io.quorate.v1.QueuePartitionStatus;
 import java.util.ArrayList;
@@ -61,9 +63,11 @@ record QueuePrice(GetQueueStatusResponse status) {
                 silent++;
             } else if (start != null) {
                 // The status does not say which offsets between the first unfinished one and the next are open.
-                long rewound = Math.max(0, at.getNextOffset() - start);
-                long openBelow = Math.min(at.getOpenRecords(), Math.max(0, start - at.getFirstUnfinishedOffset()));
-                skipped += openBelow + Math.max(0, start - at.getNextOffset());
+                LargeHoles holes = HolesCodec.decode(at.getLargeHoles());
+                long rewound = holes.recordsBetween(start, at.getNextOffset());
+                long openBelow =
+                        Math.min(at.getOpenRecords(), holes.recordsBetween(at.getFirstUnfinishedOffset(), start));
+                skipped += openBelow + holes.recordsBetween(at.getNextOffset(), start);
                 repeated += rewound - (at.getOpenRecords() - openBelow);
                 running += at.getCounts().getRunning();
                 doubt = openBelow > 0 && rewound > 0 ? "up to " : doubt;

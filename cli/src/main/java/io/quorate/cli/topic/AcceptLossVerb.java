@@ -51,7 +51,7 @@ import picocli.CommandLine.Parameters;
             "In the packs of a compacted topic, one such record marks the end of each lost range. Older values of the lost keys"
                     + " may then return.",
             "If another replica has an intact log that reaches into the destroyed end, the partition goes on from that log"
-                    + " instead. New records may then get the offsets of lost ones, and readers are told so.",
+                    + " instead. New records then follow a hole, and readers of the lost ones are told so.",
             "If two damaged replicas each tell you to begin with the other, stop the one that has trimmed the records, and"
                     + " name it in --gone. A node in --gone must not return with its old directory.",
             "In @groups it gives up commits and changes of members. So stop the members of that partition's"

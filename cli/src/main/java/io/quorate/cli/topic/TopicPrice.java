@@ -320,11 +320,11 @@ final class TopicPrice {
     }
 
     private static long below(long offset, TailInfo tail) {
-        return Math.max(0, Math.min(offset, tail.highWatermark()) - tail.lowWatermark());
+        return tail.recordsBetween(0, offset);
     }
 
     private static long records(TailInfo tail) {
-        return tail.highWatermark() - tail.lowWatermark();
+        return below(tail.highWatermark(), tail);
     }
 
     private static long records(Map<Integer, TailInfo> tails) {

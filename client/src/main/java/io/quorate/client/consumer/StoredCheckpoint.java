@@ -6,8 +6,8 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.client.internal.checkpoint.Generations;
 
 /**
- * A checkpoint with the generation of the record before it. A recovery or a restore from a backup gives offsets a second
- * time, and only the generation tells the new records from the lost ones.
+ * A checkpoint with the generation of the record before it. A recovery or a restore from a backup may lose
+ * records, and only the generation tells a program that it has processed some of those.
  *
  * @param lastGeneration 0 if unknown
  */

@@ -163,12 +163,14 @@ function reset(group, topics) {
 
 /** @param {Api['GroupPartition'][]} before @param {Api['GroupPartition'][]} after */
 function dryRun(before, after) {
-  const present = new Map(before.map(each => [each.groupId, each.committed]));
+  const present = new Map(before.map(each => [each.groupId, each]));
+  // A lag leaves out the large hole of a restore, so two such places differ by records.
+  const placeOf = (/** @type {Api['GroupPartition'] | undefined} */ at) => (at?.lag && at.highWatermark ? String(BigInt(at.highWatermark) - BigInt(at.lag)) : at?.committed);
   const rows = after.map(each => {
-    const from = present.get(each.groupId);
+    const earlier = present.get(each.groupId);
     // Records that are trimmed or not yet written are neither skipped nor repeated.
     const kept = (offset = '0') => clamp(BigInt(offset), BigInt(each.lowWatermark ?? 0), BigInt(each.highWatermark ?? offset));
-    return {...each, from, by: kept(each.committed) - kept(from)};
+    return {...each, from: earlier?.committed, by: kept(placeOf(each)) - kept(placeOf(earlier))};
   });
   const skipped = rows.reduce((sum, {by}) => (by > 0n ? sum + by : sum), 0n);
   const repeated = rows.reduce((sum, {by}) => (by < 0n ? sum - by : sum), 0n);

@@ -49,9 +49,9 @@ export function partitionScreen(topic, partition) {
 }
 
 /** @param {Api['PartitionSummary']} summary */
-const numbers = ({leaderId, generation, lowWatermark, highWatermark, oldestTransaction, appendRecordsPerSecond, appendBytesPerSecond}, /** @type {View} */ size) => figures([
+const numbers = ({leaderId, generation, lowWatermark, records, oldestTransaction, appendRecordsPerSecond, appendBytesPerSecond}, /** @type {View} */ size) => figures([
   {label: 'Leader', value: leaderId ? `Node ${leaderId}` : 'None', tone: leaderId ? undefined : 'bad', note: `generation ${generation}`},
-  {label: 'Records', value: highWatermark && lowWatermark ? count(BigInt(highWatermark) - BigInt(lowWatermark)) : none, note: lowWatermark && `from offset ${count(lowWatermark)}`},
+  {label: 'Records', value: records ? count(records) : none, note: lowWatermark && `from offset ${count(lowWatermark)}`},
   ...(oldestTransaction ? [{label: 'Stable offset', value: count(oldestTransaction.stableOffset), note: plural(oldestTransaction.openTransactions, 'open transaction')}] : []),
   {label: 'Size', value: size, note: 'of one replica'},
   {label: 'Records/s', value: about(appendRecordsPerSecond), note: `${bytes(appendBytesPerSecond)}/s`},

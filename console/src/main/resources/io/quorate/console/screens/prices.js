@@ -50,8 +50,10 @@ export async function priceOfTrim(topic, partition, offset) {
   }
   const [low, high] = [BigInt(tail.lowWatermark), BigInt(tail.highWatermark)];
   const first = clamp(BigInt(offset), low, high);
+  const records = (/** @type {bigint} */ from, /** @type {bigint} */ to) =>
+    to - from - sum((tail.largeHoles?.holes ?? []).map(hole => clamp(BigInt(hole.toOffset), from, to) - clamp(BigInt(hole.fromOffset), from, to)));
   const holes = tail.mayHaveHoles ? ' That counts holes too, such as those of compaction or a link.' : '';
-  return notice('warn', `This deletes ${plural(first - low, 'record')} for good, and keeps ${plural(high - first, 'record')}.${holes}`);
+  return notice('warn', `This deletes ${plural(records(low, first), 'record')} for good, and keeps ${plural(records(first, high), 'record')}.${holes}`);
 }
 
 /** @param {Api['Topic']} topic @param {number} left the new number of replicas */

@@ -68,6 +68,9 @@ final class Fetcher {
     /** Whether the latest request has the isolation level {@code read_committed}. */
     private boolean committed;
 
+    /** Whether the latest request comes from a consumer with which Kafka Streams fills a state store. */
+    private boolean fillsStateStore;
+
     private Wait wait = Wait.WITHIN_MAX_WAIT;
     private EventLoop.@Nullable Timer timer;
     private EventLoop.@Nullable Timer sweep;
@@ -115,6 +118,8 @@ final class Fetcher {
         // A longer text is no zone, and is not worth keeping.
         rack = asked.rackId().length() <= PlainName.MAX_CHARS ? asked.rackId() : "";
         committed = asked.isolationLevel() == IsolationLevel.READ_COMMITTED.id();
+        fillsStateStore = fetch.clientId().endsWith("-restore-consumer")
+                || fetch.clientId().endsWith("-global-consumer");
         session.limitLeftOut(maxBytes);
         wantedBytes = 0;
         session.partitions().forEach(partition -> wantedBytes += partition.bufferedBytes());
@@ -299,6 +304,10 @@ final class Fetcher {
 
     boolean readsCommitted() {
         return committed;
+    }
+
+    boolean fillsStateStore() {
+        return fillsStateStore;
     }
 
     /** Whether the client has named the zone of this node. */

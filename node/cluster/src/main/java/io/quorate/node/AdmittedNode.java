@@ -94,6 +94,7 @@ final class AdmittedNode {
                 replicas.local.campaigns(),
                 member.contacts::others,
                 member.lives.removedNodes(),
+                member.lives::awaitedNodes,
                 member.guard::isUnadmitted,
                 storage.earlier::isRegistryCurrent);
         ClusterDescription description = new ClusterDescription(

@@ -41,6 +41,7 @@ import io.quorate.node.replication.hosting.Partitions;
 import io.quorate.node.replication.hosting.PeerInbox;
 import io.quorate.node.replication.hosting.ReplicaHost;
 import io.quorate.node.replication.keys.LatestValues;
+import io.quorate.node.replication.partition.BreakLosses;
 import io.quorate.node.replication.repair.Scrubber;
 import io.quorate.node.replication.replica.Replica;
 import io.quorate.node.replication.replica.ReplicaContext;
@@ -167,6 +168,7 @@ final class NodeReplicas {
                 seams.prng(),
                 (long) settings.tickMillis() * settings.raft().electionTimeoutTicks());
         local.campaigns().holdBelow(member.lives.own().groupId());
+        local.factory().findLossesIn(this::mayHaveLost);
         metadata = openRegistry(shared, storage.takeRegistryLog());
         metadata.startGroupIdsAt(() -> member.lives.own().groupId());
 
@@ -289,6 +291,15 @@ final class NodeReplicas {
 
     private MetadataService metadata() {
         return metadata;
+    }
+
+    /** A link fetches the lost records of a copy again, also if the log has lost the command that lets it follow. */
+    private boolean mayHaveLost(BreakLosses.Break at) {
+        return registry()
+                        .nameOf(at.groupId())
+                        .filter(name -> registry().links().isLinked(name.topic()))
+                        .isEmpty()
+                && member.lives.mayHaveLost(at);
     }
 
     private MetadataStateMachine registry() {

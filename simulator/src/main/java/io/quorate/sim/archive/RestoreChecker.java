@@ -5,6 +5,7 @@ import static io.quorate.sim.invariant.Violation.require;
 
 import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.archive.restore.GroupCut;
 import io.quorate.node.archive.restore.Holdings;
@@ -28,7 +29,6 @@ import io.quorate.sim.coverage.Sightings;
 import io.quorate.sim.invariant.Invariant;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Checks that the objects from which a group is restored have a history that its replicas have applied. */
@@ -68,7 +69,7 @@ final class RestoreChecker {
         List<Loss> losses = plan.losses().stream()
                 .filter(loss -> loss.group().equals(cut.name()))
                 .toList();
-        BitSet aborted = abortedOffsets(log);
+        Set<Long> aborted = abortedOffsets(log);
         long startOffset = Math.max(base.startOffset(), log.lowWatermark());
         for (Pack pack : base.packs()) {
             String key = cut.log().shelf().keyOfPack(pack.location().orElseThrow());
@@ -90,7 +91,7 @@ final class RestoreChecker {
                                                 && batch.baseOffset() < loss.toOffset());
                 List<StoredBatch> committed = log.batches().stream()
                         .filter(isPromised)
-                        .filter(batch -> !aborted.get((int) batch.baseOffset()))
+                        .filter(batch -> !aborted.contains(batch.baseOffset()))
                         .toList();
                 List<StoredBatch> rescued = committedInSubstitute(cut, pack, losses).stream()
                         .filter(isPromised)
@@ -202,7 +203,7 @@ final class RestoreChecker {
                 manifest.startOffset(),
                 log.lowWatermark());
         Map<Long, Written> stored = new TreeMap<>();
-        BitSet lost = new BitSet();
+        List<LostRecords> lost = new ArrayList<>();
         Base base = new Base(cut.log().shelf(), manifest);
         for (List<StoredBatch> next = base.read(0, Integer.MAX_VALUE);
                 !next.isEmpty();
@@ -210,7 +211,9 @@ final class RestoreChecker {
             next.forEach(batch -> recordsOf(batch, lost).forEach(record -> stored.put(record.offset(), record)));
         }
         require(
-                lost.stream().allMatch(offset -> givenUp.has(cut.name().groupId(), offset, offset + 1L)),
+                lost.stream()
+                        .allMatch(range ->
+                                givenUp.mayHaveLostAll(cut.name().groupId(), range.firstOffset(), range.nextOffset())),
                 Invariant.ARCHIVE_HAS_THE_HISTORY,
                 "the base %s of %s has markers for records whose loss nobody has accepted",
                 cut.manifest().name(),
@@ -220,17 +223,21 @@ final class RestoreChecker {
                 .flatMap(batch -> recordsOf(batch, lost).stream())
                 .filter(record -> record.offset() >= manifest.startOffset())
                 .toList();
-        BitSet aborted = abortedOffsets(whole);
+        Set<Long> aborted = abortedOffsets(whole);
         // Compaction makes no pack of records that are all aborted, so a base of verbatim packs may lack those.
         Predicate<Written> mayBeDropped =
                 manifest.packs().stream().allMatch(Pack::isVerbatim) && manifest.sweptOffset() == 0
-                        ? record -> aborted.get((int) record.offset())
-                        : compactedAway(aborted, written, manifest).or(record -> lost.length() > record.offset());
+                        ? record -> aborted.contains(record.offset())
+                        : compactedAway(aborted, written, manifest)
+                                .or(record -> lost.stream().anyMatch(range -> range.nextOffset() > record.offset()));
         Predicate<Written> mayBeGone = mayBeDropped.and(record -> !isInVerbatimPack(record.offset(), manifest));
         for (Written record : written) {
             Written found = stored.get(record.offset());
             require(
-                    lost.get((int) record.offset()) || (found == null ? mayBeGone.test(record) : found.equals(record)),
+                    lost.stream()
+                                    .anyMatch(range -> range.firstOffset() <= record.offset()
+                                            && record.offset() < range.nextOffset())
+                            || (found == null ? mayBeGone.test(record) : found.equals(record)),
                     Invariant.ARCHIVE_HAS_THE_HISTORY,
                     "the base %s of %s has %s in place of %s",
                     cut.manifest().name(),
@@ -247,11 +254,11 @@ final class RestoreChecker {
     }
 
     /** @param lost gets the offsets of a loss marker, which has no records here */
-    private static List<Written> recordsOf(StoredBatch batch, BitSet lost) {
+    private static List<Written> recordsOf(StoredBatch batch, List<LostRecords> lost) {
         // A pack may cut the marker of a large loss into pieces.
         List<Written> records = TableOracle.recordsOf(batch);
-        if (records.get(0).headers().equals("quorate.lost=")) {
-            lost.set((int) batch.baseOffset(), (int) batch.nextOffset());
+        if (!records.isEmpty() && records.get(0).headers().equals("quorate.lost=")) {
+            lost.add(new LostRecords(batch.baseOffset(), batch.nextOffset()));
             return List.of();
         }
         return records;
@@ -263,23 +270,24 @@ final class RestoreChecker {
                 .anyMatch(pack -> pack.isVerbatim() && pack.baseOffset() <= offset);
     }
 
-    private static BitSet abortedOffsets(TrueLog log) {
-        BitSet aborted = new BitSet();
+    private static Set<Long> abortedOffsets(TrueLog log) {
+        Set<Long> aborted = new TreeSet<>();
         log.transactions().stream()
                 .filter(part -> !part.commits)
                 .flatMap(part -> part.entries.stream())
-                .forEach(batch -> aborted.set((int) batch.baseOffset(), (int) batch.nextOffset()));
+                .forEach(batch ->
+                        LongStream.range(batch.baseOffset(), batch.nextOffset()).forEach(aborted::add));
         return aborted;
     }
 
-    private static Predicate<Written> compactedAway(BitSet aborted, List<Written> written, Manifest manifest) {
+    private static Predicate<Written> compactedAway(Set<Long> aborted, List<Written> written, Manifest manifest) {
         Map<String, Long> latest = new TreeMap<>();
         for (Written record : written) {
-            if (record.key() != null && !aborted.get((int) record.offset())) {
+            if (record.key() != null && !aborted.contains(record.offset())) {
                 latest.put(record.key(), record.offset());
             }
         }
-        return record -> aborted.get((int) record.offset())
+        return record -> aborted.contains(record.offset())
                 || (record.key() != null && latest.getOrDefault(record.key(), 0L) > record.offset())
                 || (record.isTombstone() && record.offset() < manifest.horizon());
     }

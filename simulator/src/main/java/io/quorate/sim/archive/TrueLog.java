@@ -29,6 +29,8 @@ record TrueLog(EntryId origin, List<LogEntry> entries) {
     /** See docs/internals/formats.md: a command of a partition begins with its version and its kind. */
     private static final int MARKER_KIND = 3;
 
+    private static final int HOLE_KIND = 6;
+
     /** The entries of one transaction in one log. */
     static final class Part {
         final long producerId;
@@ -77,6 +79,7 @@ record TrueLog(EntryId origin, List<LogEntry> entries) {
         return entries.stream()
                 .filter(entry -> entry.type() == EntryType.RECORDS)
                 .map(PartitionLog::batchOf)
+                .filter(batch -> !batch.isSkip())
                 .toList();
     }
 
@@ -100,6 +103,7 @@ record TrueLog(EntryId origin, List<LogEntry> entries) {
     long lowWatermark() {
         return entries.stream()
                 .filter(entry -> entry.type() == EntryType.COMMAND && entry.baseOffset() > 0)
+                .filter(entry -> entry.payload().asReadOnlyBuffer().get(1) != HOLE_KIND)
                 .filter(entry -> markerOf(entry).isEmpty()
                         && PartitionReplay.queueCommandsIn(entry).isEmpty())
                 .mapToLong(trim -> Math.min(

@@ -92,6 +92,17 @@ public final class GivenUp {
         return has(groupId, offset, offset + 1);
     }
 
+    /** Whether an empty record may stand at each of these offsets. */
+    public boolean mayHaveLostAll(long groupId, long fromOffset, long toOffset) {
+        return fromOffset >= toOffset
+                || losses.getOrDefault(groupId, List.of()).stream()
+                        .filter(lost -> lost.firstOffset() <= fromOffset && fromOffset < lost.nextOffset())
+                        .mapToLong(LostRecords::nextOffset)
+                        .max()
+                        .stream()
+                        .anyMatch(next -> mayHaveLostAll(groupId, next, toOffset));
+    }
+
     /** Whether a loss may have taken an entry that begins at this offset, or an earlier one. */
     public boolean mayHaveLostUpTo(long groupId, long offset) {
         return cut.contains(groupId)

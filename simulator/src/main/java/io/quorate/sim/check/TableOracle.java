@@ -87,6 +87,9 @@ public final class TableOracle {
     }
 
     public static List<Written> recordsOf(StoredBatch batch) {
+        if (batch.isSkip()) {
+            return List.of();
+        }
         List<Written> all = new ArrayList<>();
         try {
             for (RecordCursor record = batch.open().cursor(); record.next(); ) {

@@ -16,7 +16,6 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -165,13 +164,18 @@ final class QueueOracle {
         }
         Map<Long, Row> stated = new TreeMap<>();
         take.rows().forEach(row -> stated.put(row.offset(), row));
-        for (long offset = take.fromOffset(); offset < take.toOffset(); offset++) {
+        Set<Long> passed = new TreeSet<>(partition.records().offsetsBetween(take.fromOffset(), take.toOffset()));
+        passed.addAll(stated.keySet());
+        passed.addAll(rows.subMap(take.fromOffset(), take.toOffset()).keySet());
+        for (long offset : passed) {
             change(offset, stated.get(offset));
             cursor = Math.max(cursor, offset + 1);
         }
+        cursor = Math.max(cursor, take.toOffset());
         if (take.isLast()) {
             partition.require(
-                    LongStream.range(take.toOffset(), cursor).allMatch(this::mayComeBack),
+                    partition.records().offsetsBetween(take.toOffset(), cursor).stream()
+                            .allMatch(this::mayComeBack),
                     Invariant.ACCEPTED_IS_FINAL,
                     "%s takes back %s",
                     take,

@@ -7,11 +7,11 @@ import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.TableOracle;
 import io.quorate.sim.time.NodeClock;
 import io.quorate.wire.BatchHeader;
-import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The records of one history of a partition, with the outcomes of their transactions. */
@@ -22,27 +22,34 @@ final class SourceRecords {
      */
     record Source(@Nullable String key, @Nullable String value, long notBeforeMillis, long beganMoment) {}
 
-    private record Open(long number, long moment, BitSet offsets) {}
+    private record Open(long number, long moment, Set<Long> offsets) {}
 
-    private final List<Source> byOffset = new ArrayList<>();
+    /** An accepted loss may have put such a record at the edge of a hole. */
+    private static final Source EMPTY = new Source(null, "", 0, Long.MAX_VALUE);
+
+    private final NavigableMap<Long, Source> byOffset = new TreeMap<>();
     private final Map<String, Long> lastByKey = new TreeMap<>();
     private final Map<Long, Open> openByProducer = new TreeMap<>();
-    private final BitSet undecided = new BitSet();
-    private final BitSet aborted = new BitSet();
+    private final Set<Long> undecided = new TreeSet<>();
+    private final Set<Long> aborted = new TreeSet<>();
+    private long nextOffset;
 
     /** Takes the records below this offset. A restore aborts the transactions that are open. */
     void beginWith(SourceRecords source, long endOffset) {
-        for (long offset = 0; offset < Math.min(endOffset, source.nextOffset()); offset++) {
-            Source record = source.at(offset);
-            byOffset.add(record);
+        source.byOffset.headMap(endOffset).forEach((offset, record) -> {
+            byOffset.put(offset, record);
             if (record.key() != null) {
                 lastByKey.put(record.key(), offset);
             }
-            aborted.set((int) offset, !source.isCommitted(offset));
-        }
+            if (!source.isCommitted(offset)) {
+                aborted.add(offset);
+            }
+        });
+        nextOffset = endOffset;
     }
 
     void add(LogEntry entry) {
+        nextOffset = entry.nextOffset();
         Open open = openByProducer.get(
                 BatchHeader.read(entry.payload().array(), entry.payload().arrayOffset())
                         .producerId());
@@ -51,47 +58,53 @@ final class SourceRecords {
             long notBefore = record.headers().startsWith(schedule)
                     ? Long.parseLong(record.headers().substring(schedule.length())) - NodeClock.START_MILLIS
                     : 0;
-            byOffset.add(
+            byOffset.put(
+                    record.offset(),
                     new Source(record.key(), record.value(), notBefore, open == null ? Long.MAX_VALUE : open.moment()));
             if (record.key() != null) {
                 lastByKey.put(record.key(), record.offset());
             }
             if (open != null) {
-                open.offsets().set((int) record.offset());
-                undecided.set((int) record.offset());
+                open.offsets().add(record.offset());
+                undecided.add(record.offset());
             }
         }
     }
 
     void add(Marker marker, long moment) {
         if (marker instanceof Marker.Begin begin) {
-            openByProducer.put(begin.producer().id(), new Open(begin.number(), moment, new BitSet()));
+            openByProducer.put(begin.producer().id(), new Open(begin.number(), moment, new TreeSet<>()));
         } else if (marker instanceof Marker.End end) {
             Open open = openByProducer.get(end.end().producerId());
             if (open != null && open.number() == end.end().number()) {
                 openByProducer.remove(end.end().producerId());
-                undecided.andNot(open.offsets());
+                undecided.removeAll(open.offsets());
                 if (!end.end().commit()) {
-                    aborted.or(open.offsets());
+                    aborted.addAll(open.offsets());
                 }
             }
         }
     }
 
     long nextOffset() {
-        return byOffset.size();
+        return nextOffset;
+    }
+
+    /** The offsets in this range that have a record. */
+    Set<Long> offsetsBetween(long fromOffset, long toOffset) {
+        return byOffset.subMap(fromOffset, Math.max(fromOffset, toOffset)).keySet();
     }
 
     Source at(long offset) {
-        return byOffset.get((int) offset);
+        return byOffset.getOrDefault(offset, EMPTY);
     }
 
     boolean isCommitted(long offset) {
-        return !undecided.get((int) offset) && !isAborted(offset);
+        return !undecided.contains(offset) && !isAborted(offset);
     }
 
     boolean isAborted(long offset) {
-        return aborted.get((int) offset);
+        return aborted.contains(offset);
     }
 
     /** Whether compaction may remove the record. */

@@ -189,7 +189,7 @@ final class Commands {
     }
 
     private void trim(PartitionClients target) {
-        long offset = target.history().end() / 2;
+        long offset = target.history().middle();
         target.history().onTrimAsked(offset);
         this.<Marks>send(
                 "trim " + target.partition() + " at " + offset,

@@ -7,6 +7,7 @@ import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.archive.restore.ClusterRestore;
 import io.quorate.node.archive.restore.RestorePoint;
 import io.quorate.node.archive.restore.RestoreRequest;
+import io.quorate.node.cluster.admission.LifeFile;
 import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.recovery.LostJournal;
 import io.quorate.node.cluster.recovery.Plan;
@@ -37,6 +38,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Backs up, restores, adopts, settles and recovers the directories of stopped nodes, and tells the clients of each break. */
 final class OfflineCommands {
@@ -187,6 +189,13 @@ final class OfflineCommands {
                 .toList();
         try {
             Adoption.adopt(node.disk(), DIRECTORY, leftOut, cluster.wallMillis());
+            // This operator waits for no member, so that older copies may win.
+            List<Integer> members = new LifeFile(node.disk(), DIRECTORY).read().getAwaitedNodeIdsList();
+            if (!members.isEmpty()) {
+                List<Integer> all =
+                        Stream.concat(leftOut.stream(), members.stream()).toList();
+                Adoption.adopt(node.disk(), DIRECTORY, all, cluster.wallMillis());
+            }
             cluster.note(node.id(), "is adopted");
         } catch (RecoveryRefusedException refused) {
             cluster.note(0, "  refused: " + refused.getMessage());

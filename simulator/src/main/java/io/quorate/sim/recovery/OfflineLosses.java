@@ -15,7 +15,6 @@ import io.quorate.node.cluster.recovery.Plan;
 import io.quorate.node.replication.partition.LossMarker;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.raft.log.EntryId;
-import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.LogEntry;
 import io.quorate.sim.check.GivenUp;
 import io.quorate.sim.machine.MachineDisk;
@@ -73,7 +72,7 @@ final class OfflineLosses {
             List<StoredBatch> records = new ArrayList<>();
             for (long index = log.firstIndex(); index <= last.index(); index++) {
                 LogEntry entry = log.read(index, index, 0).get(0);
-                if (entry.type() == EntryType.RECORDS) {
+                if (PartitionLog.recordsIn(entry) > 0) {
                     records.add(PartitionLog.batchOf(entry));
                 }
             }

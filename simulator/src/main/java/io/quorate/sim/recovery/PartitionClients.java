@@ -35,7 +35,6 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -241,8 +240,7 @@ final class PartitionClients {
         log.stream()
                 .filter(KeyedRecords::isLoss)
                 .forEach(marker -> Violation.require(
-                        LongStream.range(marker.baseOffset(), marker.nextOffset())
-                                .allMatch(offset -> givenUp.mayHaveLostAt(partition.groupId(), offset)),
+                        givenUp.mayHaveLostAll(partition.groupId(), marker.baseOffset(), marker.nextOffset()),
                         Invariant.GIVEN_UP_ONLY_WHEN_LOST,
                         "%s has empty records from offset %d to %d, and nobody has accepted the loss of all of them",
                         partition,

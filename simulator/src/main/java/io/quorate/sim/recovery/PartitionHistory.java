@@ -30,6 +30,8 @@ final class PartitionHistory {
     /** By offset: the records that any replica has acknowledged or served in this life. */
     private final SortedMap<Long, Payload> served = new TreeMap<>();
 
+    /** The offsets that earlier lives have served. */
+    private final Set<Long> servedEarlier = new TreeSet<>();
     /** By offset: the acknowledged records that this life must have. */
     private final SortedMap<Long, Payload> promised = new TreeMap<>();
 
@@ -72,6 +74,12 @@ final class PartitionHistory {
 
     /** A request has appended a record, and has not found it as a duplicate. */
     void onAppended(long offset, long sentMoment) {
+        Violation.require(
+                !servedEarlier.contains(offset),
+                Invariant.ONE_RECORD_AT_AN_OFFSET,
+                "%s gives a new record the offset %d, which it has served before a break",
+                partition,
+                offset);
         sentMoments.put(offset, sentMoment);
     }
 
@@ -174,6 +182,11 @@ final class PartitionHistory {
         return served.isEmpty() ? 0 : served.lastKey() + 1;
     }
 
+    /** The offset below which half of the served records lie. Half of the end would mostly lie in the hole of a break. */
+    long middle() {
+        return served.keySet().stream().skip(served.size() / 2).findFirst().orElse(0L);
+    }
+
     /** Returns a copy. */
     SortedMap<Long, Payload> promised() {
         return new TreeMap<>(promised);
@@ -182,6 +195,7 @@ final class PartitionHistory {
     /** Begins a life that must have only these records. */
     void goBackTo(SortedMap<Long, Payload> kept) {
         life++;
+        servedEarlier.addAll(served.keySet());
         sentMoments.clear();
         lastCommitted.clear();
         promised.clear();

@@ -11,6 +11,7 @@ import io.quorate.client.Admin.TopicInfo;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.Group;
+import io.quorate.v1.LargeHoles;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeStanding;
 import io.quorate.v1.NodeState;
@@ -58,11 +59,25 @@ final class AdminAnswers {
     }
 
     static TailInfo tail(GetTailResponse response) {
-        return new TailInfo(response.getLowWatermark(), response.getHighWatermark(), response.getGeneration());
+        return new TailInfo(
+                response.getLowWatermark(),
+                response.getHighWatermark(),
+                response.getGeneration(),
+                holesOf(response.getLargeHoles()));
     }
 
     static TailInfo tail(TrimResponse response) {
-        return new TailInfo(response.getLowWatermark(), response.getHighWatermark(), response.getGeneration());
+        return new TailInfo(
+                response.getLowWatermark(),
+                response.getHighWatermark(),
+                response.getGeneration(),
+                holesOf(response.getLargeHoles()));
+    }
+
+    private static List<TailInfo.Hole> holesOf(LargeHoles holes) {
+        return holes.getHolesList().stream()
+                .map(hole -> new TailInfo.Hole(hole.getFromOffset(), hole.getToOffset()))
+                .toList();
     }
 
     private static PartitionInfo partition(Partition partition) {

@@ -4,8 +4,8 @@ package io.quorate.node.api;
 import java.util.List;
 
 /**
- * Makes and recognises the breaks in a partition's history. Every step that may give offsets a second time raises the
- * generation by {@link #JUMP} or more. An election raises it by one.
+ * Makes and recognises the breaks in a partition's history. Every step that may lose records raises the
+ * generation by {@link #JUMP} or more. An election raises it by one. The offsets jump too; see {@link #offsetAfter}.
  *
  * <p>The histories that a break gives up may have had breaks of their own, of which nothing is left. So the generation of
  * a break comes from the clock. It is the seconds since 2023, plus as many {@link #STEP}s as the jump needs:
@@ -28,6 +28,12 @@ public final class Breaks {
 
     /** Two jumps, so that the number of steps does not depend on the few elections since the last break. */
     private static final long STEP = 2 * JUMP;
+
+    /** So a jump of the generation stands for a billion offsets, and a second of the clock for a thousand. */
+    private static final long OFFSETS_PER_GENERATION = 1_000;
+
+    /** The fewest offsets that the hole after a break has. */
+    public static final long LEAST_HOLE = JUMP * OFFSETS_PER_GENERATION;
 
     private static final long CLOCK_START_SECONDS = 1_672_531_200;
     private static final long CLOCK_RANGE = 1L << 30;
@@ -66,6 +72,17 @@ public final class Breaks {
         long clock = Math.floorMod(nowMillis / 1_000 - CLOCK_START_SECONDS, CLOCK_RANGE);
         long missing = Math.max(0, highest + JUMP - clock);
         return clock + (missing + STEP - 1) / STEP * STEP;
+    }
+
+    /**
+     * The offset of the first record after a break. It lies at least a billion offsets beyond the end of the log, so that no
+     * offset of a lost record is given again. It comes from the generation, so two restores of one backup get different ones.
+     * Their offsets meet only if the first has taken more than 1,000 records for each second between the two.
+     */
+    public static long offsetAfter(long endOffset, long generation) {
+        long step = STEP * OFFSETS_PER_GENERATION;
+        long first = generation * OFFSETS_PER_GENERATION;
+        return first + Math.ceilDiv(Math.max(0, endOffset + LEAST_HOLE - first), step) * step;
     }
 
     /** The generation of a break that was planned at one time, and is made at a later one. */

@@ -21,6 +21,7 @@ import java.util.OptionalLong;
  * @param stableOffset the first offset of the oldest open transaction, or else the high-water mark; never below the
  *     low-water mark or the floor
  * @param hasAborted whether a committed read may find holes because a transaction was aborted
+ * @param largeHoles also the trimmed ones. The last one may end beyond the high-water mark while it is written
  * @param stalenessMillis the marks cover every record that was acknowledged more than this long before the request, or
  *     before they were taken if the read follows; empty if the replica can prove no bound
  */
@@ -38,8 +39,13 @@ public record Marks(
         long horizon,
         long stableOffset,
         boolean hasAborted,
+        LargeHoles largeHoles,
         OptionalLong stalenessMillis) {
     public Marks(long lowWatermark, long highWatermark, long generation, int leaderId) {
+        this(lowWatermark, highWatermark, generation, leaderId, LargeHoles.NONE);
+    }
+
+    public Marks(long lowWatermark, long highWatermark, long generation, int leaderId, LargeHoles largeHoles) {
         this(
                 lowWatermark,
                 highWatermark,
@@ -54,12 +60,18 @@ public record Marks(
                 0,
                 highWatermark,
                 false,
+                largeHoles,
                 OptionalLong.empty());
     }
 
     /** The offset at which a reader has caught up; see {@link Freshness#committed}. */
     public long endOffset(boolean committed) {
         return committed ? stableOffset : highWatermark;
+    }
+
+    /** Counts the kept records from this offset on. The small holes of compaction and of aborted transactions count too. */
+    public long recordsFrom(long offset) {
+        return largeHoles.recordsBetween(Math.max(lowWatermark, offset), highWatermark);
     }
 
     public Marks withStaleness(OptionalLong millis) {
@@ -87,6 +99,7 @@ public record Marks(
                 newHorizon,
                 stableOffset,
                 hasAborted,
+                largeHoles,
                 millis);
     }
 

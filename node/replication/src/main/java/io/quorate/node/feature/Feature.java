@@ -228,6 +228,9 @@ public enum Feature {
     /** The registry notes when a folder of the archive was replaced, and nodes tell whether they need it. It then expires. */
     FOLDERS_EXPIRE(5),
 
+    /** A command names the hole that follows a break, and a partition's state has such holes. A restored topic may begin with one. */
+    NAMED_HOLES(5),
+
     /** The registry remembers when users were deleted, so that their earlier certificates stay invalid. */
     DELETED_USERS(5);
 

@@ -108,11 +108,21 @@ public final class CompactedTopic {
         return nextOffset;
     }
 
+    /** The offset after the last record, or after the hole that a break has left there. */
+    private long endOn(VirtualNode node) {
+        return node.sources().reports().log(groupId).stream()
+                .flatMap(log -> log.largeHoles().holes().stream())
+                .reduce(nextOffset, (end, hole) -> hole.fromOffset() == end ? hole.toOffset() : end, Math::max);
+    }
+
     /** Appends one batch. A null value deletes its key. */
     public void put(Map<String, String> values) {
         RecordBatchBuilder batch = RecordBatchBuilder.version2(1024, new BatchCompressor(Compression.NONE));
         values.forEach((key, value) -> batch.append(cluster.currentTimeMillis(), bytes(key), bytes(value)));
         VirtualCluster.Append append = cluster.append(TABLE, Payload.wrap(batch.build(0, 0, 0)));
+        if (append.baseOffset > nextOffset) {
+            nextOffset = endOn(leader());
+        }
         assertEquals(nextOffset, append.baseOffset, append::toString);
         nextOffset += values.size();
         values.forEach((key, value) -> model.compute(key, (same, old) -> value));
@@ -199,7 +209,8 @@ public final class CompactedTopic {
 
     private boolean isCompacted(VirtualNode node) {
         Manifest manifest = base(node).manifest();
-        return manifest.sweptOffset() == nextOffset
+        return manifest.sweptOffset() >= nextOffset
+                && manifest.floor() == endOn(node)
                 && base(node).isWhole()
                 && node.disk().list(baseDirectory()).size() == manifest.files().size() + 1
                 && segments(node) == 1

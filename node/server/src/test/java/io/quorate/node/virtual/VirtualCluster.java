@@ -635,6 +635,7 @@ public final class VirtualCluster {
         public int calls;
         public Refusal refusal;
         public Marks marks;
+        public Slice lastSlice;
         public ReadSession session;
 
         /** The payload of each batch, in order. */
@@ -650,6 +651,7 @@ public final class VirtualCluster {
         @Override
         public void onSlice(Slice slice) {
             entries.addAll(slice.batches());
+            lastSlice = slice;
             marks = slice.marks();
             calls++;
         }

@@ -11,6 +11,7 @@ import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.Result;
 import io.quorate.node.archive.api.RestoreApi;
 import io.quorate.node.archive.api.TopicRestore;
+import io.quorate.node.cluster.admission.LifeFile;
 import io.quorate.node.cluster.recovery.Adoption;
 import io.quorate.node.cluster.report.Sources;
 import io.quorate.node.cluster.security.SecuritySetup;
@@ -37,6 +38,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** A simulated machine that runs one node. Its disk survives restarts of the process. */
 public final class VirtualNode {
@@ -398,8 +400,21 @@ public final class VirtualNode {
         adoptWithout(List.of());
     }
 
-    /** Like {@link #adopt}, and leaves out these removed nodes. */
-    public void adoptWithout(List<Integer> leftOut) {
+    /** Leaves out these removed nodes, and all other members. So the order of the starts decides, which the test chooses. */
+    public void adoptWithout(List<Integer> removed) {
+        runAdoption(removed);
+        List<Integer> members = new LifeFile(disk, Path.of("/data")).read().getAwaitedNodeIdsList();
+        if (!members.isEmpty()) {
+            runAdoption(Stream.concat(removed.stream(), members.stream()).toList());
+        }
+    }
+
+    /** Runs the command without options. */
+    public void adoptAndAwaitAll() {
+        runAdoption(List.of());
+    }
+
+    private void runAdoption(List<Integer> leftOut) {
         if (Adoption.adopt(disk, Path.of("/data"), leftOut, time.currentTimeMillis())
                 .isEmpty()) {
             throw new IllegalStateException("no node has used this disk");

@@ -83,7 +83,7 @@ public final class VirtualRecovery {
         stopAll();
         for (VirtualNode node : cluster.all()) {
             node.restore(backups.get(node.id().value() - 1).copy(node.id().value()));
-            node.adopt();
+            node.adoptAndAwaitAll();
         }
         startAll();
     }

@@ -40,10 +40,19 @@ public final class LifeFile {
         file.replace(life.toByteArray());
     }
 
-    /** Changes the life, and keeps the rest of the file. */
+    /** Begins a life at whose break the logs may have lost records, and keeps what a recovery has noted. */
+    public static StoredLife.Builder afterLoss(StoredLife stored, Life life) {
+        return stored.toBuilder()
+                .setLife(LifeCodec.encode(life))
+                .setLostBefore(life.generation())
+                .setLostBelowGroupId(life.groupId())
+                .clearAwaitedNodeIds();
+    }
+
+    /** Changes the life as {@link #afterLoss} does. */
     public void change(UnaryOperator<Life> change) {
         StoredLife stored = read();
         Life next = change.apply(LifeCodec.decode(stored.getLife()));
-        write(stored.toBuilder().setLife(LifeCodec.encode(next)).build());
+        write(afterLoss(stored, next).build());
     }
 }

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.cluster.admission;
 
+import io.quorate.internal.v1.PlannedGroup;
 import io.quorate.internal.v1.StoredLife;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.DirectoryAdvice;
 import io.quorate.node.api.NodeWarnings;
+import io.quorate.node.replication.partition.BreakLosses;
 import io.quorate.node.seam.GuardedLoop;
 import io.quorate.node.seam.Life;
 import io.quorate.raft.log.NodeId;
@@ -63,9 +66,42 @@ public final class Lives {
         return own;
     }
 
+    /**
+     * Whether a partition may have lost records at a break in its log. A recovery knows which logs are complete, but no
+     * restore does.
+     */
+    public boolean mayHaveLost(BreakLosses.Break at) {
+        // Only a replica that has lost the end of its log makes a break beyond that of its life.
+        return Breaks.lieBetween(own.generation(), at.generation())
+                || isIncompleteInRecovery(at)
+                || precedesRestore(at);
+    }
+
+    private boolean isIncompleteInRecovery(BreakLosses.Break at) {
+        return latest.getRestartedIn() == own.generation()
+                && latest.getRestartedList().stream()
+                        .anyMatch(group -> group.getGroupId() == at.groupId()
+                                && group.getVerdict() != PlannedGroup.Verdict.VERDICT_COMPLETE);
+    }
+
+    /** The log of a new partition begins with a jump too, and adopted nodes differ a little in their first group ids. */
+    private boolean precedesRestore(BreakLosses.Break at) {
+        long firstNewId = latest.getLostBelowGroupId();
+        return Breaks.lieBetween(at.lastGeneration(), latest.getLostBefore())
+                && at.groupId() < firstNewId
+                && (!at.beginsLog() || Breaks.lieBetween(at.groupId(), firstNewId));
+    }
+
     /** Returns the removed nodes that the operator has not left out of the last adoption. */
     public List<NodeId> removedNodes() {
         return latest.getRemovedNodeIdsList().stream().map(NodeId::new).toList();
+    }
+
+    /** Returns the members that the operator has not left out of the adoption that began this life. */
+    public List<NodeId> awaitedNodes() {
+        return latest.getLostBefore() == own.generation()
+                ? latest.getAwaitedNodeIdsList().stream().map(NodeId::new).toList()
+                : List.of();
     }
 
     /** Returns the peer that has shown a later life, if one ever has. */
@@ -92,7 +128,7 @@ public final class Lives {
 
     /** Durably replaces the life, before the node has opened its logs. Blocks. */
     public void restartAs(Life life) {
-        StoredLife next = latest.toBuilder().setLife(LifeCodec.encode(life)).build();
+        StoredLife next = LifeFile.afterLoss(latest, life).build();
         file.write(next);
         durable = next;
         latest = next;
@@ -128,6 +164,7 @@ public final class Lives {
                     latest.toBuilder()
                             .setLife(latest.getPrevious())
                             .clearPrevious()
+                            .clearLostBefore()
                             .build(),
                     () -> {});
         }

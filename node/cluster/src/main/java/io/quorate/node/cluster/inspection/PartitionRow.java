@@ -7,6 +7,7 @@ import io.quorate.internal.v1.LogReport;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot;
 import io.quorate.node.cluster.diagnosis.ClusterSnapshot.GroupView;
 import io.quorate.node.cluster.diagnosis.PartitionEvidence;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.v1.DescribeClusterResponse;
 import io.quorate.v1.Health;
 import io.quorate.v1.Partition;
@@ -58,7 +59,10 @@ record PartitionRow(GroupView view, Partition placement, Topic topic) {
     }
 
     static long recordsIn(LogReport log) {
-        return log.hasCompaction() ? log.getRecords() : Math.max(0, log.getCommittedOffset() - log.getLowWatermark());
+        return log.hasCompaction()
+                ? log.getRecords()
+                : HolesCodec.decode(log.getLargeHoles())
+                        .recordsBetween(log.getLowWatermark(), log.getCommittedOffset());
     }
 
     static boolean isHeldBack(LogReport log) {

@@ -65,8 +65,8 @@ public final class Adoption {
      * peers. A founder that was kept out as a second cluster only forgets the outsiders: it has lost no history.
      *
      * @param directory the data directory of a stopped node
-     * @param leftOut the removed nodes that are not restored. The registry may wait for other removed nodes, see
-     *     {@link UnheardNodes}
+     * @param leftOut the nodes that are not restored. The registry waits for all other members, and may wait for other removed
+     *     nodes; see {@link UnheardNodes}
      * @return the cluster and node that own the directory; empty if it is not a data directory
      * @throws StorageException if the directory is in use or damaged, or the disk fails
      * @throws RecoveryRefusedException if the node has learnt that its cluster went on without it
@@ -142,6 +142,16 @@ public final class Adoption {
         return registryOf(node).stream()
                 .flatMap(registry -> registry.nodes().values().stream())
                 .filter(other -> other.state() == NodeRecord.State.LEAVING || other.state() == NodeRecord.State.REMOVED)
+                .map(other -> other.node().value())
+                .filter(id -> !leftOut.contains(id))
+                .toList();
+    }
+
+    private static List<Integer> awaitedNodes(StoppedNode node, Collection<Integer> leftOut) {
+        return registryOf(node).stream()
+                .flatMap(registry -> registry.nodes().values().stream())
+                .filter(other -> other.state() == NodeRecord.State.ACTIVE
+                        && !other.node().equals(node.id()))
                 .map(other -> other.node().value())
                 .filter(id -> !leftOut.contains(id))
                 .toList();
@@ -229,9 +239,9 @@ public final class Adoption {
                 Breaks.after(used.groupId(), nowMillis),
                 disks,
                 true);
-        return stored.toBuilder()
-                .setLife(LifeCodec.encode(next))
+        return LifeFile.afterLoss(stored, next)
                 .setPrevious(LifeCodec.encode(before))
+                .addAllAwaitedNodeIds(awaitedNodes(node, leftOut))
                 .clearRemovedNodeIds()
                 .addAllRemovedNodeIds(removedNodes(node, leftOut))
                 .build();

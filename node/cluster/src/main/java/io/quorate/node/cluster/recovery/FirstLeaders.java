@@ -42,6 +42,9 @@ import java.util.stream.Stream;
  * with those on the nodes that are up. A node that starts later finds the side that has gone on. A question carries the
  * asker's copies, so of two nodes that decide at the same time, each knows of the other.
  *
+ * <p>An adopted node waits for each member that the operator has not left out, and leaves the election to a newer copy there. So
+ * the order of the starts does not decide which records are kept.
+ *
  * <p>A node that was added or removed during the backup is trusted by only one side. So the registry is compared with
  * every node that is up. An untrusted copy can hold a replica back, but never counts as its vote.
  *
@@ -80,6 +83,7 @@ public final class FirstLeaders {
     private final HeldCampaigns held;
     private final Supplier<List<NodeId>> otherNodes;
     private final List<NodeId> removedNodes;
+    private final Supplier<List<NodeId>> awaitedNodes;
     private final Predicate<NodeId> isUnadmitted;
     private final BooleanSupplier isRegistryCurrent;
     private final boolean isAdopted;
@@ -99,16 +103,18 @@ public final class FirstLeaders {
             HeldCampaigns held,
             Supplier<List<NodeId>> otherNodes,
             List<NodeId> removedNodes,
+            Supplier<List<NodeId>> awaitedNodes,
             Predicate<NodeId> isUnadmitted,
             BooleanSupplier isRegistryCurrent) {
         this.context = context;
         this.held = held;
         this.otherNodes = otherNodes;
         this.removedNodes = removedNodes;
+        this.awaitedNodes = awaitedNodes;
         this.isUnadmitted = isUnadmitted;
         this.isRegistryCurrent = isRegistryCurrent;
         this.isAdopted = context.life().get().tentative();
-        this.partitions = new RestoredPartitions(context);
+        this.partitions = new RestoredPartitions(context, awaitedNodes);
         KIND.register(context.questions(), (request, answer) -> {
             note(request);
             answer.accept(new Result.Ok<>(describe(request.getCopiesList().stream()
@@ -274,7 +280,14 @@ public final class FirstLeaders {
     private boolean mayLead(PartitionState partition, RestoredCopy own, Map<NodeId, RestoredCopy> copies, Round round) {
         copies.keySet().removeIf(member -> !partition.runs(member));
         return !partitions.mustWait(partition, own, copies, node -> heard(partition, copies, node, round))
+                && !isBehind(own, copies)
                 && couldWin(own, copies);
+    }
+
+    private boolean isBehind(RestoredCopy own, Map<NodeId, RestoredCopy> copies) {
+        List<NodeId> awaitedNow = awaitedNodes.get();
+        return copies.values().stream()
+                .anyMatch(other -> awaitedNow.contains(MemberId.node(other.member())) && other.isAheadOf(own, copies));
     }
 
     private Heard heard(PartitionState partition, Map<NodeId, RestoredCopy> copies, NodeId node, Round round) {
@@ -309,6 +322,7 @@ public final class FirstLeaders {
         UnheardNodes unheard = new UnheardNodes(own, copies.values(), removedNodes, context.peers()::isUp);
         Optional<String> whyWait = isAdopted
                 ? whyUpgrade()
+                        .or(() -> unheard.ifAnyOf(awaitedNodes.get()))
                         .or(unheard::ifMost)
                         .or(unheard::ifEnoughForOlderSide)
                         .or(unheard::ifCopiesDiffer)
@@ -327,7 +341,11 @@ public final class FirstLeaders {
         }
         // An adopted copy does not know the nodes that were added after it. They need the time to call.
         boolean hasHeardAll = !isAdopted && otherNodes.get().stream().allMatch(context.peers()::takesPart);
-        return (hasWaited || hasHeardAll) && rival.isEmpty() && whyWait.isEmpty() && couldWin(own, copies);
+        return (hasWaited || hasHeardAll)
+                && rival.isEmpty()
+                && whyWait.isEmpty()
+                && !isBehind(own, copies)
+                && couldWin(own, copies);
     }
 
     /** Up to level 2, a release compares nothing. At level 3, it waits for no unheard node, and tells only of replicas that run. */
@@ -361,7 +379,7 @@ public final class FirstLeaders {
                         WARNING,
                         "node " + MemberId.node(rival.member()).value()
                                 + " has gone on with a registry in which this node is no"
-                                + " member; if this copy is newer, restore all nodes again, and start the newest copies first;"
+                                + " member; if this copy is newer, restore all nodes again, and leave none out;"
                                 + " otherwise stop this node, or let it join anew with an empty directory");
     }
 

@@ -39,7 +39,7 @@ import java.util.TreeSet;
 /**
  * Lets a stopped node go on after its journal is LOST, at an operator's word. The logs keep their segments and the
  * entries of all intact rounds. Lost records before intact ones become {@link LossMarker}s, so that offsets stay.
- * New records get the offsets of those that are lost at the end of a log, so each log makes a {@linkplain Breaks break}.
+ * Records may be lost at the end of a log, so each log makes a {@linkplain Breaks break}.
  *
  * <p>The node may have forgotten votes and acknowledgements. That harms nobody if it has no peers. A node with peers
  * gets a new disk id and loses its registry, so it stays out like a node with a lost disk (promise P10). Once
@@ -236,7 +236,7 @@ public final class LostJournal {
                 }
                 if (outcome.mayLackEnd()) {
                     losses.add("records from offset " + outcome.nextOffset()
-                            + " on may be lost, and new records get these offsets");
+                            + " on may be lost, and new records follow a hole");
                 }
             } catch (CorruptLogException damaged) {
                 losses.add("its own files cannot be used: " + damaged.getMessage());

@@ -111,9 +111,9 @@ public final class Plan {
                             : "warning: this registry has no users; if the cluster was secured lately, it is open again");
         }
         if (groups().stream().skip(1).anyMatch(group -> group.verdict() != Verdict.COMPLETE)) {
-            lines.add("warning: new records get the offsets of lost ones; consumer groups that were further go back to"
+            lines.add("warning: new records follow a hole in the offsets; consumer groups that were further go back to"
                     + " the first lost offset, and others may read records again; a reader that keeps its own offset"
-                    + " without a generation must be moved back by hand");
+                    + " without a generation gets all new records, but is not told of the loss");
         }
         if (groups().stream().anyMatch(group -> group.name().topic().equals(InternalTopic.TRANSACTIONS.topic()))) {
             boolean mayTear = groups().stream().anyMatch(group -> group.verdict() != Verdict.COMPLETE);

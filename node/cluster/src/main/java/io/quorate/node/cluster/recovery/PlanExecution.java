@@ -138,7 +138,9 @@ final class PlanExecution {
         StoredLife.Builder next = StoredLife.newBuilder()
                 .setLife(plan.getLife())
                 .setPrevious(before.getLife().getId() == life.id() ? before.getPrevious() : before.getLife())
-                .setRestartedIn(life.generation());
+                .setRestartedIn(life.generation())
+                .setLostBefore(plan.hasRestore() ? life.generation() : before.getLostBefore())
+                .setLostBelowGroupId(plan.hasRestore() ? life.groupId() : before.getLostBelowGroupId());
         if (plan.hasRestore()) {
             next.setRestore(plan.getRestore());
         }

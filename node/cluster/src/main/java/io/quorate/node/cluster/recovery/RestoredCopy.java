@@ -50,6 +50,14 @@ record RestoredCopy(NodeId member, EntryId last, Membership membership, boolean 
         return voter != null && last.isAtLeastAsUpToDateAs(voter.last);
     }
 
+    /**
+     * Whether a copy with the same voters must leave the election to this one. Raft would also let a majority of older copies
+     * win, and their leader would cut the newer records.
+     */
+    boolean isAheadOf(RestoredCopy own, Map<NodeId, RestoredCopy> others) {
+        return !isRivalOf(own) && !own.getsVoteOf(this) && mightWin(own, others, _ -> false);
+    }
+
     /** Raft itself decides between two copies that need a majority of the same voters. */
     private boolean isRivalOf(RestoredCopy other) {
         return Collections.disjoint(membership.electorates(), other.membership.electorates());

@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -49,6 +50,8 @@ final class RestoredPartitions {
     }
 
     private final NodeContext context;
+    /** Every copy waits for these nodes, because theirs may be newer. */
+    private final Supplier<List<NodeId>> awaitedNodes;
 
     /** By group id: the nodes for which a held partition waits. */
     private final Map<Long, List<NodeId>> waiting = new TreeMap<>();
@@ -59,8 +62,9 @@ final class RestoredPartitions {
     /** The held partitions that only a recovery can help. */
     private final Set<Long> hopeless = new TreeSet<>();
 
-    RestoredPartitions(NodeContext context) {
+    RestoredPartitions(NodeContext context, Supplier<List<NodeId>> awaitedNodes) {
         this.context = context;
+        this.awaitedNodes = awaitedNodes;
     }
 
     /**
@@ -83,6 +87,7 @@ final class RestoredPartitions {
         Predicate<NodeId> mayStart =
                 voter -> partition.runs(voter) && heard.apply(MemberId.node(voter)) != Heard.NO_COPY_EVER;
         boolean mustWait = (!unheard.isEmpty() && !needsMajority(own, partition))
+                || unheard.stream().anyMatch(awaitedNodes.get()::contains)
                 || own.rivalBefore(others, other -> comesBefore(other, own, partition), mayStart)
                         .isPresent();
 

@@ -33,6 +33,16 @@ final class UnheardNodes {
         this.isUp = isUp;
     }
 
+    /** Any copy may be the newest, so only the operator can do without one. */
+    Optional<String> ifAnyOf(List<NodeId> awaited) {
+        List<Integer> unheard = unheardOf(awaited.stream());
+        return unheard.isEmpty()
+                ? Optional.empty()
+                : Optional.of("the restored cluster waits for nodes " + unheard + ", because their copies may be newer:"
+                        + " start them, with an empty directory if they have no copy; or stop the others, and repeat each"
+                        + " adoption with " + Adoption.without(unheard) + " added, which gives up those copies");
+    }
+
     /** A large cluster replaces the registry's voters by itself, so each side may have a majority of its own voters. */
     Optional<String> ifMost() {
         List<NodeId> nodes = membersOf(own).map(MemberId::node).distinct().toList();

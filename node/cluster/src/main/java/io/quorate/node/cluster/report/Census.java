@@ -200,13 +200,16 @@ final class Census {
                     .setIdle(facts.isIdle())
                     .setVoter(facts.isVoter());
             facts.bytes().ifPresent(log::setBytes);
+            HolesCodec.encode(facts.largeHoles()).ifPresent(log::setLargeHoles);
             if (!facts.tier().equals(TierStatus.NONE)) {
                 log.setTier(ViewCodec.toProto(facts.tier()));
             }
             node.reports().compaction(groupId).ifPresent(status -> {
                 // A trim inside a pack leaves its count too high.
-                long above = Math.max(0, facts.committedOffset() - Math.max(status.floor(), facts.lowWatermark()));
-                long below = Math.min(status.baseRecords(), Math.max(0, status.floor() - facts.lowWatermark()));
+                long above = facts.largeHoles()
+                        .recordsBetween(Math.max(status.floor(), facts.lowWatermark()), facts.committedOffset());
+                long below = Math.min(
+                        status.baseRecords(), facts.largeHoles().recordsBetween(facts.lowWatermark(), status.floor()));
                 log.setCompaction(ViewCodec.toProto(status)).setRecords(below + above);
             });
             node.reports().oldestTransaction(groupId).map(ViewCodec::toProto).ifPresent(log::setOldestTransaction);

@@ -57,7 +57,7 @@ public record GroupOffsets(long generation, List<Position> partitions) {
         }
 
         public static long lag(Marks marks, long committed) {
-            return Math.max(0, marks.highWatermark() - Math.max(marks.lowWatermark(), committed));
+            return marks.recordsFrom(committed);
         }
 
         public Position withMarks(Optional<Marks> found) {

@@ -2,6 +2,7 @@
 package io.quorate.node.groups.routing;
 
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Marks;
 import io.quorate.node.cluster.ask.Question;
 import io.quorate.node.groups.api.GroupDescription.Kind;
@@ -9,9 +10,9 @@ import io.quorate.node.groups.api.GroupDescription.State;
 import io.quorate.node.groups.api.GroupDescription.Summary;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /** The questions that nodes ask each other about consumer groups. The fields of each are its record's components. */
 final class GroupQuestions {
@@ -99,15 +100,41 @@ final class GroupQuestions {
                 out.number(marks.lowWatermark()).number(marks.highWatermark());
                 out.number(marks.generation()).number(marks.leaderId());
             });
+            // No partition has a named hole while a node cannot read this part.
+            if (found.values().stream().anyMatch(each -> !holesOf(each).isEmpty())) {
+                found.values()
+                        .forEach(each -> out.list(holesOf(each), hole -> out.number(hole.fromOffset())
+                                .number(hole.toOffset())));
+            }
+        }
+
+        private static List<LargeHoles.Hole> holesOf(FoundOffset found) {
+            return found.marks().largeHoles().holes();
         }
 
         @Override
         public Map<Long, FoundOffset> readValue(FieldReader in) {
-            Map<Long, FoundOffset> found = new TreeMap<>();
+            Map<Long, FoundOffset> found = new LinkedHashMap<>();
             in.each(() -> found.put(
                     in.number(),
                     new FoundOffset(in.number(), new Marks(in.number(), in.number(), in.number(), in.integer()))));
+            if (in.remaining() > 0) {
+                found.replaceAll(
+                        (_, each) -> withHoles(each, in.list(() -> new LargeHoles.Hole(in.number(), in.number()))));
+            }
             return found;
+        }
+
+        private static FoundOffset withHoles(FoundOffset found, List<LargeHoles.Hole> holes) {
+            Marks marks = found.marks();
+            return new FoundOffset(
+                    found.offset(),
+                    new Marks(
+                            marks.lowWatermark(),
+                            marks.highWatermark(),
+                            marks.generation(),
+                            marks.leaderId(),
+                            new LargeHoles(holes)));
         }
     }
 }

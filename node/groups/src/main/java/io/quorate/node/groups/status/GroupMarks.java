@@ -7,6 +7,7 @@ import io.quorate.internal.v1.ReportRequest;
 import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.PartitionEvidence;
 import io.quorate.node.cluster.inspection.Round;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.v1.DescribeGroupResponse;
 import io.quorate.v1.GroupPartition;
 import io.quorate.v1.OldestTransaction;
@@ -67,8 +68,9 @@ final class GroupMarks {
             if (log != null) {
                 at.setLowWatermark(log.getLowWatermark())
                         .setHighWatermark(log.getCommittedOffset())
-                        .setLag(Math.max(
-                                0, log.getCommittedOffset() - Math.max(at.getCommitted(), log.getLowWatermark())));
+                        .setLag(HolesCodec.decode(log.getLargeHoles())
+                                .recordsBetween(
+                                        Math.max(at.getCommitted(), log.getLowWatermark()), log.getCommittedOffset()));
             }
         }
         return marked.build();

@@ -4,6 +4,7 @@ package io.quorate.node.groups.routing;
 import static io.quorate.node.cluster.ask.AskingNode.assertBytes;
 
 import io.quorate.node.api.FoundOffset;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
@@ -43,6 +44,19 @@ class GroupQuestionsTest {
                 "03010205ffffffffffffffffff01c80180d095ffbc31",
                 new Result.Ok<>(Map.of(200L, new FoundOffset(41, new Marks(10, 1000, 6, 3)))),
                 "0101c801290ae8070603");
+    }
+
+    @Test
+    @DisplayName("when it asks for the offsets of a partition with a large hole")
+    void findOffsetsWithHole() {
+        LargeHoles holes = new LargeHoles(List.of(new LargeHoles.Hole(20, 900)));
+
+        assertBytes(
+                new FindOffsets(true, List.of()),
+                FindOffsets::read,
+                "030100",
+                new Result.Ok<>(Map.of(200L, new FoundOffset(41, new Marks(10, 1000, 6, 3, holes)))),
+                "0101c801290ae8070603" + "01148407");
     }
 
     @Test

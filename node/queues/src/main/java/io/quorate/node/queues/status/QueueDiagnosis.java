@@ -14,6 +14,7 @@ import io.quorate.node.cluster.diagnosis.Finding.Severity;
 import io.quorate.node.cluster.diagnosis.Findings;
 import io.quorate.node.cluster.diagnosis.TopicDiagnosis;
 import io.quorate.node.cluster.inspection.DiagnosisCodec;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.node.text.ByteSize;
 import io.quorate.node.text.ShellWords;
 import io.quorate.node.text.TimeSpan;
@@ -401,12 +402,12 @@ final class QueueDiagnosis {
     private static long ready(QueuePartitionStatus at) {
         return at.getCounts().getWaiting()
                 - at.getBlockedRecords()
-                - Math.max(0, at.getHighWatermark() - at.getNextOffset());
+                - HolesCodec.decode(at.getLargeHoles()).recordsBetween(at.getNextOffset(), at.getHighWatermark());
     }
 
     /** The unread offsets that no transaction holds back. */
     private static long readable(QueuePartitionStatus at) {
-        return Math.max(0, at.getStableOffset() - at.getNextOffset());
+        return HolesCodec.decode(at.getLargeHoles()).recordsBetween(at.getNextOffset(), at.getStableOffset());
     }
 
     /** The partition with the longest wait is the worst. */

@@ -13,6 +13,7 @@ import io.quorate.node.cluster.metadata.TopicState;
 import io.quorate.node.cluster.queue.QueueCatalog;
 import io.quorate.node.cluster.queue.QueueDefinition;
 import io.quorate.node.cluster.queue.RoomLedger;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.node.cluster.report.ReportingService;
 import io.quorate.node.cluster.report.Slices;
 import io.quorate.node.cluster.service.NodeContext;
@@ -266,8 +267,9 @@ public final class QueueReporter implements ReportingService {
 
     private static QueuePartitionStatus.Builder statusOf(QueueFigures figures) {
         QueueFigures.Totals totals = figures.totals();
-        return QueuePartitionStatus.newBuilder()
-                .setCounts(QueueCounts.newBuilder()
+        QueuePartitionStatus.Builder status = QueuePartitionStatus.newBuilder();
+        HolesCodec.encode(figures.largeHoles()).ifPresent(status::setLargeHoles);
+        return status.setCounts(QueueCounts.newBuilder()
                         .setWaiting(figures.unread() + figures.ready() + figures.blocked())
                         .setRunning(figures.locked())
                         .setDelayed(figures.delayed())

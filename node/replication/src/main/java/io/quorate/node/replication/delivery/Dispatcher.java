@@ -458,6 +458,7 @@ public final class Dispatcher {
                 nextDue == null ? 0 : nextDue.millis(),
                 first == null ? 0 : first.deliveries(),
                 watchers.isEmpty() ? term.monotonicMillis() - askedMillis : 0,
-                state.totals());
+                state.totals(),
+                term.log().largeHoles());
     }
 }

@@ -4,6 +4,7 @@ package io.quorate.node.replication.hosting;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.Compaction;
 import io.quorate.node.api.CompactionStatus;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.OpenTransaction;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TierStatus;
@@ -197,6 +198,11 @@ final class HostedPartition implements HostedReplica {
     @Override
     public Optional<CompactionStatus> compaction() {
         return Optional.ofNullable(keeper).flatMap(BaseKeeper::status);
+    }
+
+    @Override
+    public LargeHoles largeHoles() {
+        return partition.log().largeHoles();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.CompactionStatus;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TierStatus;
 import io.quorate.node.api.TopicSettings;
@@ -62,6 +63,10 @@ public interface HostedReplica extends ArchivedReplica {
     /** The size that counts against the limit of a namespace. Only while the log is readable. */
     default long chargedBytes() {
         return LogFacts.bytesOf(replica().store());
+    }
+
+    default LargeHoles largeHoles() {
+        return LargeHoles.NONE;
     }
 
     default TierStatus tier() {

@@ -3,6 +3,7 @@ package io.quorate.node.replication.hosting;
 
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.SegmentInfo;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.TierStatus;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.group.MemberId;
@@ -27,7 +28,8 @@ public record LogFacts(
         boolean isIdle,
         boolean isVoter,
         OptionalLong bytes,
-        TierStatus tier) {
+        TierStatus tier,
+        LargeHoles largeHoles) {
     static LogFacts of(HostedReplica hosted) {
         Replica replica = hosted.replica();
         RaftCore core = replica.core();
@@ -51,7 +53,8 @@ public record LogFacts(
                 isReadable
                         ? OptionalLong.of(bytesOf(replica.store()) + base.bytes() - base.remoteBytes())
                         : OptionalLong.empty(),
-                hosted.tier());
+                hosted.tier(),
+                hosted.largeHoles());
     }
 
     static long bytesOf(LogStore store) {

@@ -13,6 +13,7 @@ import io.quorate.node.replication.disk.LossNotes;
 import io.quorate.node.replication.group.GroupLog;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.UnreadableLogException;
+import io.quorate.node.replication.partition.BreakLosses;
 import io.quorate.node.replication.partition.ByteLimits;
 import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.node.replication.partition.PartitionReplica;
@@ -52,6 +53,7 @@ public final class ReplicaFactory {
 
     private ByteLimits limits = ByteLimits.NONE;
     private ToLongFunction<GroupName> promotions = partition -> 0;
+    private BreakLosses losses = BreakLosses.NONE;
     private BiConsumer<GroupName, Consumer<Result<?>>> beforeLoss =
             (partition, then) -> then.accept(new Result.Ok<>(true));
 
@@ -94,6 +96,10 @@ public final class ReplicaFactory {
     /** Says in which attachment to a link a partition has been promoted. */
     public void findPromotionsIn(ToLongFunction<GroupName> registry) {
         promotions = registry;
+    }
+
+    public void findLossesIn(BreakLosses known) {
+        losses = known;
     }
 
     /** Each accepted loss of records waits for this step, which may refuse it. */
@@ -152,7 +158,7 @@ public final class ReplicaFactory {
         }
         TopicSettings settings = slot.wanted.settings();
         PartitionReplica partition = new PartitionReplica(
-                context, name, opened.log(), cores, logs, coordinators, limits, promotions, settings);
+                context, name, opened.log(), cores, logs, coordinators, limits, promotions, losses, settings);
         return new HostedPartition(partition, compactor, queues, limits, opened.base(), settings, recycling);
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.link;
 
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.StoredBatch;
 
 /** An entry that a {@link LinkPlan} wants in the log. */
@@ -12,6 +13,9 @@ public sealed interface LinkEntry {
 
     /** A hole of this many offsets. */
     record Skip(int offsets) implements LinkEntry {}
+
+    /** Names the large hole that the skips before it have made. */
+    record Named(LargeHoles.Hole hole) implements LinkEntry {}
 
     /** Raises the low-water mark. */
     record Trim(long offset) implements LinkEntry {}

@@ -197,9 +197,10 @@ final class History {
                 generation,
                 found -> answer.accept(found.flatMap(end -> {
                     // If the break itself is trimmed, nothing tells any more on which side of it the reader's offset
-                    // was.
+                    // was, unless that lies within the hole.
                     boolean isKnown = end.isTrimmed()
                             ? !Breaks.lieBetween(generation, end.generation())
+                                    && !log.largeHoles().isWithinHole(offset)
                                     && (generation >= breakTerm() || end.generation() < breakTerm())
                             : end.generation() == generation;
                     return isKnown && offset <= end.offset()

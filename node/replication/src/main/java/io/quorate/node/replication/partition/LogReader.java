@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadSession;
 import io.quorate.node.api.ReadSink;
@@ -319,12 +320,23 @@ final class LogReader implements ReadSession {
             boolean endsInHole = count == 0 || all.get(count - 1).nextOffset() < reached;
             // The log reaches this far in the generation of the next record, on whichever side of a break that is.
             long following = count < all.size() ? all.get(count).generation() : chunk.abortedGeneration();
+            long recordsEnd = count == 0 ? from : all.get(count - 1).nextOffset();
+            if (count == all.size() && passesLargeHole(recordsEnd, reached)) {
+                following = reads.lastGeneration();
+            }
             long generation = endsInHole && following > 0 ? toldGeneration(reached - 1, following) : 0;
             Sweep sweep = chunk.sweep();
             respond(marks -> sink.onSlice(
                     new Slice(batches, reached, generation, marks.withSweep(sweep.sweptOffset(), sweep.horizon()))));
         }
         loop.execute(resume);
+    }
+
+    /** Beyond the hole of a break, the generation of the last record would make the reader look like one of lost records. */
+    private boolean passesLargeHole(long fromOffset, long toOffset) {
+        long offsets = toOffset - fromOffset;
+        // A cluster of an earlier feature level names no hole.
+        return offsets >= Breaks.LEAST_HOLE || log.largeHoles().recordsBetween(fromOffset, toOffset) < offsets;
     }
 
     /** See {@link TransactionTable#generationAt}. */

@@ -200,9 +200,10 @@ final class PartitionAppends {
         }
     }
 
-    /** Whether this member leads but has not yet applied the entries of earlier leaders. */
+    /** Whether this member leads but has not yet applied the entries of earlier leaders, or proposed the hole of a break. */
     private boolean isRecovering(long generation) {
-        return replica.leads(generation) && !replica.isReadyLeader();
+        return replica.leads(generation)
+                && (!replica.isReadyLeader() || partition.hole().proposeRest());
     }
 
     /** True from the start of a hand-over until the leader locator knows the next leader. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.replication.group.FieldReader;
 import io.quorate.node.replication.group.FieldWriter;
 import io.quorate.node.replication.group.UnreadableLogException;
@@ -28,6 +29,7 @@ import java.util.function.Function;
  *             version 1 (1) | kind 3: marker (1) | see {@link MarkerCodec}
  *             version 1 (1) | kind 4: queues (1) | see {@link QueueCodec}
  *             version 1 (1) | kind 5: link (1) | see {@link StoredLink}
+ *             version 1 (1) | kind 6: hole (1) | first offset (8) | offset after the last (8)
  *   state     version 1 (1) | low-water mark (8) | first index to keep (8) | number of producers (4)
  *             then each producer, the one that appended least recently first:
  *             producer id (8) | epoch (4) | number of ranges (4) | ranges: first sequence, count, base offset (24 each)
@@ -41,6 +43,8 @@ import java.util.function.Function;
  *             version 6, only after a queue (1) | the commands that build the queues | the state in an earlier version
  *             version 7, only after a link or a hole (1) | the end of the last hole, as a number of a {@link FieldWriter}
  *             | the {@link StoredLink} | the state in an earlier version
+ *             version 8, only with a named hole (1) | a list of a {@link FieldWriter}, for each hole: first offset | offset after
+ *             the last | the state in an earlier version
  * </pre>
  */
 final class PartitionCodec {
@@ -50,12 +54,14 @@ final class PartitionCodec {
     private static final byte MARKER = 3;
     private static final byte QUEUE = 4;
     private static final byte LINK = 5;
+    private static final byte HOLE = 6;
     private static final byte VERSION_WITH_DOUBT = 2;
     private static final byte VERSION_WITH_KEYS = 3;
     private static final byte VERSION_WITH_TRANSACTIONS = 4;
     private static final byte VERSION_WITH_SEQUENCES = 5;
     private static final byte VERSION_WITH_QUEUES = 6;
     private static final byte VERSION_WITH_LINK = 7;
+    private static final byte VERSION_WITH_HOLES = 8;
     private static final byte VERSION_WITH_KEY_TIMES = 12;
     private static final int DOUBT_BYTES = 2 * Long.BYTES;
     private static final int COMMAND_BYTES = 2 + 2 * Long.BYTES;
@@ -64,8 +70,8 @@ final class PartitionCodec {
     private static final int NUMBERS_PER_RANGE = 3;
     private static final int RANGE_BYTES = NUMBERS_PER_RANGE * Long.BYTES;
 
-    /** A state with the two parts that links bring, and its other parts as {@link #restoreQueues} takes them. */
-    record LinkedState(StoredLink link, long holesEnd, Payload rest) {}
+    /** A state with the parts that links and holes bring, and its other parts as {@link #restoreQueues} takes them. */
+    record LinkedState(StoredLink link, long holesEnd, LargeHoles largeHoles, Payload rest) {}
 
     private PartitionCodec() {}
 
@@ -73,6 +79,10 @@ final class PartitionCodec {
         return switch (command.kind()) {
             case TRIM -> encode(TRIM, ((Trim) command).lowWatermark(), ((Trim) command).keepFromIndex());
             case DOUBT -> encode(DOUBT, ((Doubt) command).fromOffset(), ((Doubt) command).toOffset());
+            case HOLE -> {
+                LargeHoles.Hole hole = ((HoleCommand) command).hole();
+                yield encode(HOLE, hole.fromOffset(), hole.toOffset());
+            }
             case QUEUE ->
                 QueueCodec.write(new FieldWriter().number(VERSION).number(QUEUE), ((QueueCommands) command).commands())
                         .toPayload();
@@ -120,6 +130,7 @@ final class PartitionCodec {
         return switch (kind) {
             case TRIM -> new Trim(bytes.getLong(), bytes.getLong());
             case DOUBT -> new Doubt(bytes.getLong(), bytes.getLong());
+            case HOLE -> new HoleCommand(new LargeHoles.Hole(bytes.getLong(), bytes.getLong()));
             default -> throw unknownCommand(payload);
         };
     }
@@ -195,6 +206,16 @@ final class PartitionCodec {
     }
 
     static Payload encode(LinkedState state) {
+        if (state.largeHoles().holes().isEmpty()) {
+            return encodeLink(state);
+        }
+        FieldWriter out = new FieldWriter().number(VERSION_WITH_HOLES);
+        out.list(state.largeHoles().holes(), hole -> out.number(hole.fromOffset())
+                .number(hole.toOffset()));
+        return out.fields(encodeLink(state)).toPayload();
+    }
+
+    private static Payload encodeLink(LinkedState state) {
         return !state.link().wasLinked() && state.holesEnd() == 0
                 ? state.rest()
                 : state.link()
@@ -205,11 +226,20 @@ final class PartitionCodec {
 
     static LinkedState decodeLink(Payload state) {
         FieldReader in = new FieldReader(state, "a partition's state");
+        if (in.number() != VERSION_WITH_HOLES) {
+            return decodeLink(state, LargeHoles.NONE);
+        }
+        LargeHoles holes = new LargeHoles(in.list(() -> new LargeHoles.Hole(in.number(), in.number())));
+        return decodeLink(in.rest(), holes);
+    }
+
+    private static LinkedState decodeLink(Payload state, LargeHoles holes) {
+        FieldReader in = new FieldReader(state, "a partition's state");
         if (in.number() != VERSION_WITH_LINK) {
-            return new LinkedState(StoredLink.NONE, 0, state);
+            return new LinkedState(StoredLink.NONE, 0, holes, state);
         }
         long holesEnd = in.number();
-        return new LinkedState(StoredLink.read(in), holesEnd, in.rest());
+        return new LinkedState(StoredLink.read(in), holesEnd, holes, in.rest());
     }
 
     /** Adds the {@linkplain QueueTable#state queues} to the rest of a state. */

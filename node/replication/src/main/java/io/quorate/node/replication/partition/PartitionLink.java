@@ -2,6 +2,7 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.Budget;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
@@ -34,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionLink {
     private static final int MAX_STEPS = 256;
+
+    /** The state keeps each named hole for good. Compaction at the source may leave many smaller ones. */
+    private static final long LARGE_HOLE_OFFSETS = 500_000_000;
 
     private static final class Step {
         final LinkStep asked;
@@ -181,7 +185,7 @@ final class PartitionLink {
                         present(),
                         machine.lowWatermark(),
                         replica.core().nextOffset())
-                .ifOkOrElse(entries::addAll, refusal -> step.refusal = refusal);
+                .ifOkOrElse(planned -> addWithNames(planned, entries), refusal -> step.refusal = refusal);
         if (entries.isEmpty()) {
             // No commit will show that this member still leads, and that its state is the partition's.
             step.awaitsMajority = true;
@@ -192,6 +196,32 @@ final class PartitionLink {
             });
         }
         return entries;
+    }
+
+    /** Names the hole of a forced promotion, or a large one of the source, so that counts of records can leave it out. */
+    private void addWithNames(List<LinkEntry> planned, ArrayDeque<LinkEntry> entries) {
+        long from = replica.core().nextOffset();
+        long end = from;
+        for (LinkEntry entry : planned) {
+            if (entry instanceof LinkEntry.Skip skip) {
+                end += skip.offsets();
+            } else {
+                nameIfLarge(from, end, entries);
+                end = entry instanceof LinkEntry.Records records
+                        ? records.batch().nextOffset()
+                        : end;
+                from = end;
+            }
+            entries.add(entry);
+        }
+        nameIfLarge(from, end, entries);
+    }
+
+    private void nameIfLarge(long fromOffset, long toOffset, ArrayDeque<LinkEntry> entries) {
+        if (toOffset - fromOffset >= LARGE_HOLE_OFFSETS
+                && replica.context().features().isOn(Feature.NAMED_HOLES)) {
+            entries.add(new LinkEntry.Named(new LargeHoles.Hole(fromOffset, toOffset)));
+        }
     }
 
     private static int sizeOf(LinkEntry entry) {
@@ -236,9 +266,12 @@ final class PartitionLink {
         if (entry instanceof LinkEntry.Skip skip) {
             return new Proposal(EntryType.RECORDS, skip.offsets(), nowMillis, Payload.wrap(Holes.skip(skip.offsets())));
         }
-        PartitionCommand command = entry instanceof LinkEntry.Trim trim
-                ? partition.trimmer().commandFor(trim.offset())
-                : new LinkCommand(((LinkEntry.Change) entry).link());
+        PartitionCommand command =
+                switch (entry) {
+                    case LinkEntry.Trim trim -> partition.trimmer().commandFor(trim.offset());
+                    case LinkEntry.Named named -> new HoleCommand(named.hole());
+                    default -> new LinkCommand(((LinkEntry.Change) entry).link());
+                };
         return new Proposal(EntryType.COMMAND, 0, nowMillis, PartitionCodec.encode(command));
     }
 

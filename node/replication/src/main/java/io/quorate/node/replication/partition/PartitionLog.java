@@ -4,6 +4,7 @@ package io.quorate.node.replication.partition;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.ShortageException;
 import io.quorate.logstore.StorageException;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicSetting;
@@ -149,6 +150,10 @@ public class PartitionLog {
         long end = endOffset();
         long stable = machine.transactions().stableOffset(end);
         return stable >= end ? end : Math.min(end, Math.max(stable, Math.max(startOffset(), baseFloor())));
+    }
+
+    public LargeHoles largeHoles() {
+        return machine.largeHoles();
     }
 
     /** The records below this offset are read from the base; 0 without one. */

@@ -247,6 +247,8 @@ final class PartitionReads {
     /** Whether this replica may answer from its present state, without a word from another node. */
     private boolean isMet(Demand demand) {
         if (replica.mayBeGivenUp()
+                || (demand.from().offset() > partition.machine().nextOffset()
+                        && partition.hole().isUnfinished())
                 || replica.baseState().isLostOrAhead()
                 || history.lacksBreakAfter(demand.from().lastGeneration())
                 || history.lacksBreakAfter(demand.sessionGeneration())) {
@@ -353,7 +355,13 @@ final class PartitionReads {
     }
 
     private Optional<Refusal> whyNotReadable(ReadConsistency consistency) {
-        return consistency.needsLeader() ? partition.whyNotLeading() : whyUnableToCatchUp();
+        return consistency.needsLeader() ? partition.whyNotLeading().or(this::whyHoleIsAwaited) : whyUnableToCatchUp();
+    }
+
+    private Optional<Refusal> whyHoleIsAwaited() {
+        return partition.hole().isUnfinished()
+                ? Optional.of(partition.proposals().recovering())
+                : Optional.empty();
     }
 
     /** Empty if the log on this node can be read, even if it lags. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.partition;
 
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.link.StoredLink;
 import io.quorate.node.replication.queue.QueueCommand;
@@ -36,14 +37,20 @@ public final class PartitionReplay {
      * @param holesEnd see {@link #holesEnd}
      */
     public static Payload stateWith(long lowWatermark, long nextOffset, boolean hasAborted, long holesEnd) {
+        return stateWith(lowWatermark, nextOffset, hasAborted, holesEnd, LargeHoles.NONE);
+    }
+
+    /** Like {@link #stateWith(long, long, boolean, long)}, for a partition with large holes. */
+    public static Payload stateWith(
+            long lowWatermark, long nextOffset, boolean hasAborted, long holesEnd, LargeHoles largeHoles) {
         TransactionTable.State holes = new TransactionTable.State(
                 List.of(), List.of(new AbortedRange(0, nextOffset, nextOffset)), List.of(), List.of());
         Payload rest = PartitionCodec.encode(
                 new Trim(lowWatermark, 0),
                 new ProducerTable().view(),
                 hasAborted ? Optional.of(holes) : Optional.empty());
-        return PartitionCodec.encode(
-                new PartitionCodec.LinkedState(StoredLink.NONE, holesEnd > lowWatermark ? holesEnd : 0, rest));
+        return PartitionCodec.encode(new PartitionCodec.LinkedState(
+                StoredLink.NONE, holesEnd > lowWatermark ? holesEnd : 0, largeHoles, rest));
     }
 
     public void restore(GroupSnapshot snapshot) {
@@ -89,6 +96,10 @@ public final class PartitionReplay {
     /** The offset after the last entry with a hole; 0 if there has been none. */
     public long holesEnd() {
         return machine.holesEnd();
+    }
+
+    public LargeHoles largeHoles() {
+        return machine.largeHoles();
     }
 
     public long lowWatermark() {

@@ -86,6 +86,7 @@ public final class PartitionReplica implements ReplicaListener {
     private final PartitionReads reads;
     private final LogTrimmer trimmer;
     private final PartitionLink link;
+    private final BreakHole hole;
     private Runnable afterApply = () -> {};
     private Observer delivery = () -> {};
     private long ledTerm;
@@ -110,6 +111,7 @@ public final class PartitionReplica implements ReplicaListener {
             TransactionCoordinators coordinators,
             ByteLimits limits,
             ToLongFunction<GroupName> promotions,
+            BreakLosses losses,
             TopicSettings settings) {
         this.name = name;
         this.machine =
@@ -126,6 +128,7 @@ public final class PartitionReplica implements ReplicaListener {
         this.reads = new PartitionReads(context.loop(), context.disk(), context.locator(), this);
         this.trimmer = new LogTrimmer(context, this, Retention.of(settings));
         this.link = new PartitionLink(this, promotions);
+        this.hole = new BreakHole(this, losses);
     }
 
     public GroupName name() {
@@ -162,6 +165,10 @@ public final class PartitionReplica implements ReplicaListener {
         return appends;
     }
 
+    BreakHole hole() {
+        return hole;
+    }
+
     LogTrimmer trimmer() {
         return trimmer;
     }
@@ -190,6 +197,7 @@ public final class PartitionReplica implements ReplicaListener {
                 records.horizon(),
                 records.stableOffset(),
                 machine.transactions().hasAborted(),
+                machine.largeHoles(),
                 OptionalLong.empty());
     }
 
@@ -226,10 +234,10 @@ public final class PartitionReplica implements ReplicaListener {
         reportTraced();
     }
 
-    /** The commands of queues count as records, because workers can send them without end. */
+    /** The commands of queues count as records, because workers can send them without end. A skip must not hold up a trim. */
     private static boolean carriesRecords(AppendRequest append) {
         for (LogEntry entry : append.entries()) {
-            if (entry.type() == EntryType.RECORDS || PartitionCodec.isForQueues(entry)) {
+            if (PartitionLog.recordsIn(entry) > 0 || PartitionCodec.isForQueues(entry)) {
                 return true;
             }
         }
@@ -461,6 +469,7 @@ public final class PartitionReplica implements ReplicaListener {
     @Override
     public void onApplied(long appliedIndex) {
         reportTraced();
+        hole.proposeRest();
         appends.onApplied(appliedIndex, ledTerm);
         proposals.answer();
         transactions.onApplied();

@@ -2,6 +2,7 @@
 package io.quorate.node.replication.partition;
 
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.replication.group.GroupName;
 import io.quorate.node.replication.group.StateMachine;
 import io.quorate.node.replication.group.UnreadableLogException;
@@ -42,6 +43,7 @@ public final class PartitionStateMachine implements StateMachine {
     private long lastGeneration;
     private StoredLink link = StoredLink.NONE;
     private long holesEnd;
+    private LargeHoles largeHoles = LargeHoles.NONE;
 
     /** @param onCommand called for each command, after it is applied */
     PartitionStateMachine(GroupName name, BiConsumer<EntryId, PartitionCommand> onCommand) {
@@ -55,6 +57,7 @@ public final class PartitionStateMachine implements StateMachine {
         PartitionCodec.LinkedState linked = PartitionCodec.decodeLink(snapshot.state());
         link = linked.link();
         holesEnd = linked.holesEnd();
+        largeHoles = linked.largeHoles();
         Payload rest = PartitionCodec.restoreQueues(linked.rest(), queues);
         Trim begin = PartitionCodec.decodeState(rest, producers, transactions);
         nextOffset = snapshot.nextOffset();
@@ -72,9 +75,11 @@ public final class PartitionStateMachine implements StateMachine {
         List<QueueCommand> progress = queues.state();
         StoredLink frozenLink = link;
         long frozenHolesEnd = holesEnd;
+        LargeHoles frozenHoles = largeHoles;
         return () -> PartitionCodec.encode(new PartitionCodec.LinkedState(
                 frozenLink,
                 frozenHolesEnd,
+                frozenHoles,
                 PartitionCodec.withQueues(progress, PartitionCodec.encode(begin, view, state))));
     }
 
@@ -117,6 +122,10 @@ public final class PartitionStateMachine implements StateMachine {
         return holesEnd;
     }
 
+    LargeHoles largeHoles() {
+        return largeHoles;
+    }
+
     public ProducerTable producers() {
         return producers;
     }
@@ -138,6 +147,7 @@ public final class PartitionStateMachine implements StateMachine {
                     case MARKER -> () -> mark(((MarkerCommand) command).marker(), entry);
                     case QUEUE -> () -> ((QueueCommands) command).commands().forEach(queues::apply);
                     case LINK -> () -> link = ((LinkCommand) command).link();
+                    case HOLE -> () -> largeHoles = largeHoles.with(((HoleCommand) command).hole());
                 };
         change.run();
         onCommand.accept(entry.id(), command);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.replication.queue;
 
+import io.quorate.node.api.LargeHoles;
+
 /**
  * The state of one queue in one partition, as its leader sees it. Each row is ready, delayed, blocked, locked or dead.
  *
@@ -36,7 +38,8 @@ public record QueueFigures(
         long nextDueMillis,
         int firstDeliveries,
         long idleMillis,
-        Totals totals) {
+        Totals totals,
+        LargeHoles largeHoles) {
     /**
      * Counts of records since the epoch began. They survive elections.
      *
@@ -54,9 +57,9 @@ public record QueueFigures(
         return ready + delayed + blocked + locked + dead;
     }
 
-    /** The offsets beyond the cursor. Some may be holes, or scheduled. */
+    /** The offsets beyond the cursor. Some may be small holes, or scheduled. */
     public long unread() {
-        return Math.max(0, endOffset - cursor);
+        return largeHoles.recordsBetween(cursor, endOffset);
     }
 
     public long lag() {

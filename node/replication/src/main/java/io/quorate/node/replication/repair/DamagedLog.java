@@ -108,8 +108,8 @@ record DamagedLog(
      * Replaces the damaged entries with markers at the same indexes. Only if {@link LossCheck} allows it.
      *
      * @param hasWholePeer whether an intact log reaches into the damage. It has not been compared with a log whose end
-     *     is unknown, so it may have the damaged entries. Only that end is given up then. That log may lag, and new
-     *     records then get the offsets of lost ones. So this replica makes a break, and no leader is elected without it
+     *     is unknown, so it may have the damaged entries. Only that end is given up then. That log may lag, and then
+     *     lacks the newest records. So this replica makes a break, and no leader is elected without it
      * @param copies the damaged entries that peers still have, by index
      * @param bringsBackVoters see {@link LeaderLocator#bringsBackVotersOf}
      */

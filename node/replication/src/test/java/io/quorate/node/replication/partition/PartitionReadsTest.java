@@ -139,6 +139,7 @@ class PartitionReadsTest {
                 new NoCoordinators(),
                 ByteLimits.NONE,
                 partition -> 0,
+                BreakLosses.NONE,
                 TopicSettings.DEFAULT.with(TopicSetting.MAX_BATCH_BYTES, 1000L));
     }
 

@@ -444,7 +444,7 @@ class ChangedSettingsTest {
         next.cluster.awaitReady();
 
         VirtualCluster.Collected read = read(next.cluster);
-        long end = marks(next.cluster).highWatermark();
+        long end = marks(next.cluster).largeHoles().holes().getLast().fromOffset();
         written.tailMap(end)
                 .forEach((offset, record) -> assertTrue(
                         record.acknowledgedMillis() >= untilMillis, "the restore ends before offset " + offset));

@@ -272,9 +272,10 @@ class ClusterRestoreTest {
         restore(LATEST, 3);
         assertReplicasHave(written.subList(40, 50));
         write(5);
+        long end = VirtualCluster.marks(cluster.leader(TABLE), TABLE).highWatermark();
         cluster.poll(
                 "a sweep",
-                () -> VirtualCluster.marks(cluster.leader(TABLE), TABLE).sweptOffset() == 55);
+                () -> VirtualCluster.marks(cluster.leader(TABLE), TABLE).sweptOffset() == end);
         cluster.run(1_000);
 
         assertReplicasHave(written.subList(45, 55));

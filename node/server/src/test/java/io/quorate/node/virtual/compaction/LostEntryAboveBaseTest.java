@@ -85,9 +85,12 @@ class LostEntryAboveBaseTest {
             answer.value();
         }
         cluster.run(3_000);
-        assertEquals(4, topic.write("e=new").baseOffset);
+        long offset = topic.write("e=new").baseOffset;
+        assertEquals(
+                4,
+                VirtualCluster.marks(cluster.leader(TABLE), TABLE).largeHoles().recordsBetween(0, offset));
         sealAfter(1_000);
-        awaitPacked(topic, 5);
+        awaitPacked(topic, offset + 1);
 
         Freshness committed =
                 Freshness.of(ReadConsistency.LINEARIZABLE_ANY_REPLICA).withCommitted(true);

@@ -144,6 +144,11 @@ class LostJournalTest {
                 report);
     }
 
+    private static void assertTakesNextRecord(VirtualCluster cluster) {
+        assertTrue(cluster.append(A, plain("next")).baseOffset >= RECORDS);
+        assertEquals(RECORDS + 1, VirtualCluster.marks(cluster.leader(A), A).recordsFrom(0));
+    }
+
     @Test
     @DisplayName("a node without peers keeps the records before and after it at their offsets, and the old journal")
     void withoutPeers() {
@@ -160,9 +165,7 @@ class LostJournalTest {
                 List.of(false, true, false, false),
                 read(cluster, A).stream().map(LossMarker::isOne).toList());
         assertKeptOrReported(cluster, A, report.toString());
-        assertEquals(
-                "committed at offset " + RECORDS,
-                cluster.append(A, plain("next")).toString());
+        assertTakesNextRecord(cluster);
         assertArrayEquals(
                 damaged,
                 node.disk().contents(ROOT.resolve("set-aside/journal-1").resolve(file.getFileName())));
@@ -280,7 +283,7 @@ class LostJournalTest {
             cluster.run(3_000);
         }
 
-        long kept = VirtualCluster.marks(cluster.leader(A), A).highWatermark();
+        long kept = VirtualCluster.marks(cluster.leader(A), A).recordsFrom(0);
         ReusedOffsetsTest.assertToldApart(cluster, A, lost);
         assertEquals(kept, group.committed(A), "a group that has read the lost records goes back");
     }
@@ -309,7 +312,7 @@ class LostJournalTest {
         cluster.run(3_000);
         cluster.change(new ClusterChange.ReadmitNode(node.id().value())).value();
 
-        assertEquals(0, VirtualCluster.marks(cluster.leader(A), A).highWatermark());
+        assertEquals(0, VirtualCluster.marks(cluster.leader(A), A).recordsFrom(0));
         ReusedOffsetsTest.assertToldApart(cluster, A, lost);
     }
 
@@ -408,9 +411,7 @@ class LostJournalTest {
         cluster.run(2_000);
 
         assertKeptOrReported(cluster, A, report);
-        assertEquals(
-                "committed at offset " + RECORDS,
-                cluster.append(A, plain("next")).toString());
+        assertTakesNextRecord(cluster);
         cluster.await(
                 "the copy of b",
                 () -> VirtualCluster.localTail(node, B) instanceof Result.Ok<Marks> tail

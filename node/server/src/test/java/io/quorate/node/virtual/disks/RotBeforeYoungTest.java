@@ -141,6 +141,13 @@ public class RotBeforeYoungTest {
         }
     }
 
+    /** A replica that gives up its end after another one has done so makes a break, so a hole may come first. */
+    private void assertGoesOnAfterReserved() {
+        long offset = cluster.append(orders, plain("more")).baseOffset;
+        assertEquals(
+                RESERVED, marks(cluster.leader(orders), orders).largeHoles().recordsBetween(0, offset));
+    }
+
     private LostRecords acceptLoss(VirtualNode node, Integer... gone) {
         return valueOf(ask(node, gone));
     }
@@ -173,7 +180,7 @@ public class RotBeforeYoungTest {
             assertTrue(after.subList(1, SETTLED).stream().allMatch(LossMarker::isOne));
             assertEquals(before.subList(SETTLED, RECORDS), after.subList(SETTLED, RECORDS));
         }
-        assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
+        assertGoesOnAfterReserved();
     }
 
     @ParameterizedTest(name = "{0} replicas")
@@ -196,7 +203,7 @@ public class RotBeforeYoungTest {
             assertEquals(before.subList(0, 5), after.subList(0, 5));
             assertTrue(after.subList(5, after.size()).stream().allMatch(LossMarker::isOne));
         }
-        assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
+        assertGoesOnAfterReserved();
     }
 
     @Test
@@ -216,11 +223,11 @@ public class RotBeforeYoungTest {
 
         assertEquals(new LostRecords(RECORDS, RESERVED), acceptLoss(cluster.node(1)));
 
-        assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
+        assertGoesOnAfterReserved();
     }
 
     @Test
-    @DisplayName("makes a break if it goes on from an intact log that lags, because offsets are then used again")
+    @DisplayName("makes a break if it goes on from an intact log that lags, because the later records are lost")
     void wholePeerEndsWithinDamage() {
         fill(3);
         cluster.node(3).kill();
@@ -263,7 +270,7 @@ public class RotBeforeYoungTest {
             assertEquals(before.subList(0, damaged), after.subList(0, damaged));
             assertEquals(before.subList(SETTLED, RECORDS), after.subList(SETTLED, RECORDS));
         }
-        assertEquals(RESERVED, cluster.append(orders, plain("more")).baseOffset);
+        assertGoesOnAfterReserved();
     }
 
     @Test

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Freshness;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.LatestValue;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
@@ -462,6 +463,10 @@ class HolesInLogTest implements QueueRegistry {
         archived.start();
         awaitPlaced();
 
+        Marks marks = VirtualCluster.marks(cluster.lastingLeader(PARTITION), PARTITION);
+        LargeHoles.Hole ofRestore = marks.largeHoles().holes().getLast();
+        assertEquals(sourceEnd, ofRestore.fromOffset());
+        sourceEnd = ofRestore.toOffset();
         compareReplicas(PARTITION);
         Answer<LinkProgress> restored = copied.send(cluster.lastingLeader(PARTITION), new LinkStep.Look());
         cluster.await("the link's state", restored::isThere);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.StoredBatch;
@@ -90,7 +91,9 @@ class LostHolesTest {
             int markers = after.stream().mapToInt(StoredBatch::recordCount).sum() - before.size();
             assertTrue(markers >= 2 && markers <= 6, markers + " markers");
         }
-        append(3 + hole);
+        // A recovery cannot vouch for the end of a damaged log.
+        long breakGeneration = VirtualCluster.marks(copied.leader(), PARTITION).breakGeneration();
+        append(cure == Cure.RECOVER ? Breaks.offsetAfter(3 + hole, breakGeneration) : 3 + hole);
     }
 
     @Test

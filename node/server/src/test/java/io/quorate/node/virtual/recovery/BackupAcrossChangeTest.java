@@ -419,11 +419,12 @@ class BackupAcrossChangeTest {
 
     private void assertOneHistory() {
         Payload after = VirtualCluster.plain("after");
-        cluster.append(T0, after);
+        long end = cluster.append(T0, after).baseOffset + 1;
         assertEquals(
                 List.of(EARLY, after),
                 cluster.read(cluster.leader(T0), T0, VirtualCluster.from(0)).batches());
         cluster.await("all replicas to have both records", () -> copiesOfPartition().stream()
-                .allMatch(group -> group.highWatermark() == 2 && group.failure().isEmpty()));
+                .allMatch(
+                        group -> group.highWatermark() == end && group.failure().isEmpty()));
     }
 }

@@ -62,7 +62,7 @@ class ChangedHistoryTest {
         cluster.running().forEach(VirtualNode::kill);
         for (VirtualNode node : cluster.all()) {
             node.restore(backup.get(node.id().value() - 1).snapshot(1));
-            node.adopt();
+            node.adoptAndAwaitAll();
         }
     }
 
@@ -144,15 +144,16 @@ class ChangedHistoryTest {
                 .findFirst()
                 .orElseThrow();
         putBack(backup);
+        cluster.all().forEach(VirtualNode::adopt);
         cluster.all().stream().filter(node -> node != late).forEach(VirtualNode::start);
         cluster.leader(orders);
         late.start();
         cluster.awaitReady();
         // A node is ready before its registry is current. Until then, a restored replica ignores its leader.
         cluster.await("the late replica to follow", () -> late.api().view().localGroups().stream()
-                .anyMatch(group -> group.groupId() == groupId && group.highWatermark() == 4));
+                .anyMatch(group -> group.groupId() == groupId && group.highWatermark() > 4));
 
-        assertEquals(4, marks(cluster.leader(orders), orders).highWatermark());
+        assertEquals(4, marks(cluster.leader(orders), orders).recordsFrom(0));
         assertEverywhere("HISTORY_CHANGED 2", lost);
     }
 
@@ -166,10 +167,11 @@ class ChangedHistoryTest {
         restore(backup);
         Offset fresh = append(44, LARGE);
 
-        trimAndDelete(35);
+        long start = fresh.offset() - 10;
+        trimAndDelete(start);
 
-        assertEverywhere("HISTORY_CHANGED 35", lost);
-        assertEverywhere("HISTORY_CHANGED 35", lostFar);
+        assertEverywhere("HISTORY_CHANGED " + start, lost);
+        assertEverywhere("HISTORY_CHANGED " + start, lostFar);
         assertEverywhere(SERVED, fresh);
     }
 
@@ -188,12 +190,13 @@ class ChangedHistoryTest {
         int round = VirtualCluster.HOUSEKEEPING_MILLIS;
         cluster.run(round - (cluster.nowMillis() - startedMillis) % round + round / 4);
 
-        trimAndDelete(5);
+        long start = marks(cluster.leader(orders), orders).highWatermark();
+        trimAndDelete(start);
 
         Marks end = marks(cluster.leader(orders), orders);
         assertEverywhere(SERVED, new Offset(end.highWatermark(), end.lastGeneration()));
-        assertEquals(SERVED, outcome(cluster.leader(orders), new Offset(5), beforeTrim));
-        assertEverywhere("HISTORY_CHANGED 5", lost);
+        assertEquals(SERVED, outcome(cluster.leader(orders), new Offset(start), beforeTrim));
+        assertEverywhere("HISTORY_CHANGED " + start, lost);
     }
 
     private void trimAndDelete(long offset) {
@@ -279,7 +282,7 @@ class ChangedHistoryTest {
         append(2, "saved");
         List<SimulatedDisk> backup = backUp();
         restore(backup);
-        append(3, "between the breaks");
+        long between = append(3, "between the breaks").offset();
         List<SimulatedDisk> second = backUp();
         Offset lostAtSecond = append(2, "lost");
         cluster.pauseAll(60_000);
@@ -296,9 +299,9 @@ class ChangedHistoryTest {
         assertEverywhere("HISTORY_CHANGED 2", soonAfterFirst);
         assertEverywhere("HISTORY_CHANGED 2", longAfterFirst);
         assertEverywhere("HISTORY_CHANGED 2", afterBoth);
-        assertEverywhere("HISTORY_CHANGED 5", lostAtSecond);
+        assertEverywhere("HISTORY_CHANGED " + between, lostAtSecond);
         assertEquals(2, endOf(longAfterFirst.lastGeneration()).endOffset());
-        assertEquals(5, endOf(lostAtSecond.lastGeneration()).endOffset());
+        assertEquals(between, endOf(lostAtSecond.lastGeneration()).endOffset());
     }
 
     @Test
@@ -338,11 +341,11 @@ class ChangedHistoryTest {
     void generationEnd() {
         long first = append(2, "a").lastGeneration();
         restore(backUp());
-        long second = append(3, "b").lastGeneration();
+        Offset second = append(3, "b");
 
         assertEquals(new GenerationEnd(first, 2), endOf(first));
         assertEquals(new GenerationEnd(first, 2), endOf(first + 1_000));
-        assertEquals(new GenerationEnd(second, 5), endOf(second));
+        assertEquals(new GenerationEnd(second.lastGeneration(), second.offset()), endOf(second.lastGeneration()));
     }
 
     private GenerationEnd endOf(long generation) {

@@ -199,6 +199,11 @@ class LostMajorityTest {
         assertTrue(message.contains(words), message);
     }
 
+    private long offsetAfterBreakAt(long endOffset) {
+        return Breaks.offsetAfter(
+                endOffset, VirtualCluster.marks(cluster.leader(orders), orders).breakGeneration());
+    }
+
     @Test
     @DisplayName("goes on from one survivor in a far higher generation, and gets all replicas back from empty nodes")
     void oneSurvivor() {
@@ -226,7 +231,7 @@ class LostMajorityTest {
                         .sorted()
                         .toList());
         Append next = cluster.append(orders, VirtualCluster.plain("c"));
-        assertEquals(2, next.baseOffset);
+        assertEquals(offsetAfterBreakAt(2), next.baseOffset);
         assertTrue(next.generation > generation + Breaks.JUMP);
         for (int partition = 0; partition < 3; partition++) {
             assertTrue(cluster.append(new TopicPartition("single", partition), VirtualCluster.plain("x")).generation
@@ -1066,7 +1071,7 @@ class LostMajorityTest {
 
         cluster.await("node 3 to stop", () -> whyOut(3).contains("recovered or restored"));
         Append first = cluster.append(orders, VirtualCluster.plain("c"));
-        assertEquals(2, first.baseOffset);
+        assertEquals(offsetAfterBreakAt(2), first.baseOffset);
         assertTrue(first.generation > lostGeneration + Breaks.JUMP);
         long firstGroup = groupIdOfNew("late");
         assertTrue(firstGroup >= lostGroup + Breaks.JUMP / 2);
@@ -1089,7 +1094,7 @@ class LostMajorityTest {
 
         cluster.run(2_000);
         append("d");
-        assertEquals(4, VirtualCluster.marks(cluster.node(1), orders).highWatermark());
+        assertEquals(4, VirtualCluster.marks(cluster.node(1), orders).recordsFrom(0));
     }
 
     @Test
@@ -1112,7 +1117,7 @@ class LostMajorityTest {
         cluster.awaitReady();
         awaitClocks();
         append("c");
-        assertEquals(3, VirtualCluster.marks(cluster.node(1), orders).highWatermark());
+        assertEquals(3, VirtualCluster.marks(cluster.node(1), orders).recordsFrom(0));
     }
 
     @Test

@@ -116,7 +116,15 @@ class RestoreOrderTest {
     private boolean hasApplied(VirtualNode node, long records) {
         return node.api().isReady()
                 && node.api().view().localGroups().stream()
-                        .anyMatch(group -> group.topic().equals("t") && group.highWatermark() == records);
+                        .anyMatch(group -> group.topic().equals("t") && isEndOf(records, group.highWatermark()));
+    }
+
+    /** Whether the log that a leader serves has this many records before the offset, and no unfinished hole. */
+    private boolean isEndOf(long records, long offset) {
+        return cluster.running().stream()
+                .filter(node -> cluster.servesAll(node, T0))
+                .map(node -> VirtualCluster.marks(node, T0).largeHoles())
+                .anyMatch(holes -> offset >= holes.endOffset() && holes.recordsBetween(0, offset) == records);
     }
 
     private void assertFullReplica(int records) {

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A lost journal and an accepted loss have their cases in {@code LostJournalTest} and {@link RotBeforeYoungTest}. */
-@DisplayName("An offset that is given a second time")
+@DisplayName("The offset of a lost record")
 public class ReusedOffsetsTest {
     private VirtualCluster cluster;
     private VirtualRecovery operator;
@@ -49,16 +49,20 @@ public class ReusedOffsetsTest {
         return append;
     }
 
-    /** Gives the offset of a lost record to a new one. Its generation must be another, and its reader must be told. */
+    /** Appends a record. A reader of the lost one gets it if it has only an offset, and is told if it has the generation too. */
     public static void assertToldApart(VirtualCluster cluster, TopicPartition partition, Append lost) {
-        Append next;
-        do {
-            next = cluster.append(partition, plain("new"));
-            assertTrue(next.baseOffset >= 0, next::toString);
-        } while (next.baseOffset < lost.baseOffset);
-        assertEquals(lost.baseOffset, next.baseOffset);
+        Append next = cluster.append(partition, plain("new"));
+        assertTrue(next.baseOffset > lost.baseOffset, next::toString);
+        assertEquals(
+                List.of(plain("new")),
+                cluster.read(cluster.leader(partition), partition, VirtualCluster.from(lost.baseOffset + 1))
+                        .batches());
         assertNotEquals(lost.generation, next.generation);
         assertTrue(next.generation <= Integer.MAX_VALUE, "Kafka's clients can see it");
+        assertReaderIsTold(cluster, partition, lost);
+    }
+
+    private static void assertReaderIsTold(VirtualCluster cluster, TopicPartition partition, Append lost) {
         ReadSpec.From after = new ReadSpec.From.Offset(lost.baseOffset + 1, lost.generation);
         for (ReadConsistency level : List.of(ReadConsistency.LEADER, ReadConsistency.LOCAL)) {
             ReadSpec goOn = new ReadSpec(after, OptionalLong.empty(), 0, false, level);
@@ -70,7 +74,7 @@ public class ReusedOffsetsTest {
 
     @ParameterizedTest(name = "after {0} earlier recoveries")
     @ValueSource(ints = {0, 1})
-    @DisplayName("has another generation after a second recovery, from the disk of another node")
+    @DisplayName("is not given again after a second recovery, from the disk of another node")
     void recoveredFromAnotherDisk(int earlier) {
         start(5);
         for (int count = 0; count < earlier; count++) {
@@ -90,7 +94,7 @@ public class ReusedOffsetsTest {
 
     @ParameterizedTest(name = "with the same plan: {0}")
     @ValueSource(booleans = {false, true})
-    @DisplayName("has another generation after a second recovery, from a snapshot of the same disk")
+    @DisplayName("is not given again after a second recovery, from a snapshot of the same disk")
     void recoveredFromSnapshot(boolean isSamePlan) {
         start(3);
         operator.stopAll();
@@ -107,7 +111,7 @@ public class ReusedOffsetsTest {
     }
 
     @Test
-    @DisplayName("has another generation if an older backup is restored first, and then a newer one")
+    @DisplayName("is not given again if an older backup is restored first, and then a newer one")
     void restoredFromTwoBackups() {
         start(3);
         List<SimulatedDisk> older = operator.backUp();
@@ -134,7 +138,8 @@ public class ReusedOffsetsTest {
         Append lost = append("lost");
         cluster.run(60_000);
         operator.restore(backups);
-        cluster.trim(orders, append("trimmed").baseOffset + 1).value();
+        long start = append("trimmed").baseOffset + 1;
+        cluster.trim(orders, start).value();
         cluster.run(10_000);
 
         List<Integer> old = cluster.metadataLeader()
@@ -153,12 +158,13 @@ public class ReusedOffsetsTest {
         cluster.change(new ClusterChange.MovePartition("orders", 0, next)).value();
         cluster.await("the new replica to lead, as the preferred one", () -> cluster.leader(orders) == stranger);
 
-        assertToldApart(cluster, orders, lost);
+        assertTrue(start > lost.baseOffset + 1);
+        assertReaderIsTold(cluster, orders, lost);
     }
 
     @ParameterizedTest(name = "{0} of them")
     @ValueSource(ints = {1, 2})
-    @DisplayName("has another generation if a restore follows recoveries that the backup knows nothing of")
+    @DisplayName("is not given again if a restore follows recoveries that the backup knows nothing of")
     void restoredAfterRecoveries(int recoveries) {
         start(3);
         List<SimulatedDisk> backups = operator.backUp();
@@ -173,9 +179,26 @@ public class ReusedOffsetsTest {
         assertToldApart(cluster, orders, lost);
     }
 
+    @Test
+    @DisplayName("is not given again if a recovery finds the logs complete, which a restore has never served")
+    void recoveredAfterRestore() {
+        start(3);
+        List<SimulatedDisk> backups = operator.backUp();
+        Append lost = append("lost");
+        operator.stopAll();
+        for (VirtualNode node : cluster.all()) {
+            node.restore(backups.get(node.id().value() - 1));
+            node.adopt();
+        }
+
+        operator.recover(operator.planFrom(1, 2, 3), 1, 2, 3);
+
+        assertToldApart(cluster, orders, lost);
+    }
+
     @ParameterizedTest(name = "{0} nodes")
     @ValueSource(ints = {1, 3})
-    @DisplayName("has another generation if all nodes start on copies of stopped nodes, which need no adoption")
+    @DisplayName("is not given again if all nodes start on copies of stopped nodes, which need no adoption")
     void restoredWithoutAdoption(int nodes) {
         start(nodes);
         cluster.all().forEach(operator::stopCleanly);
@@ -204,7 +227,8 @@ public class ReusedOffsetsTest {
     }
 
     @Test
-    @DisplayName("does not come of readmitting the node of an only replica, but of the recovery that follows")
+    @DisplayName(
+            "is not given again when the node of an only replica is readmitted, nor after the recovery that follows")
     void onlyReplicaReadmitted() {
         start(3);
         cluster.create("single", 1, 1, 0).value();

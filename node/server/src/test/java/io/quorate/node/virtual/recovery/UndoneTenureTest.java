@@ -122,7 +122,7 @@ class UndoneTenureTest {
     private void awaitThirdReplicaOn(VirtualNode third) {
         List<Integer> voters = nodesWith(third).stream().sorted().toList();
         cluster.await(third.id() + " to vote, and to have the record", () -> replicaOn(third)
-                .filter(replica -> replica.highWatermark() == 1
+                .filter(replica -> replica.highWatermark() >= 1
                         && replica.voters().stream().sorted().toList().equals(voters))
                 .isPresent());
         cluster.await("the other replica to go", () -> replicaOn(third == late ? substitute : late)

@@ -6,6 +6,7 @@ import io.quorate.internal.v1.StoredRestore;
 import io.quorate.logstore.Snapshot;
 import io.quorate.logstore.StorageException;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.archive.restore.Folder;
 import io.quorate.node.archive.restore.GroupCut;
@@ -35,6 +36,8 @@ import io.quorate.node.replication.transaction.Outcomes;
 import io.quorate.raft.Membership;
 import io.quorate.raft.log.EntryId;
 import io.quorate.raft.log.EntryType;
+import io.quorate.raft.log.Payload;
+import io.quorate.wire.Holes;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -77,8 +80,12 @@ final class PartitionCopy {
     private final Deque<Pack> uncopied = new ArrayDeque<>();
     private final List<Pack> packs = new ArrayList<>();
     private long lowWatermark;
+    /** The end of the source's entries. Skips lead from there to the next offset. */
+    private long recordsEnd;
+
     private long nextOffset;
     private long holesEnd;
+    private LargeHoles largeHoles = LargeHoles.NONE;
     private long term;
     private boolean hasAborted;
     private @Nullable PackWriter tail;
@@ -146,6 +153,15 @@ final class PartitionCopy {
                 .filter(open -> !cut.getCommittedList().contains(open.producer().id()))
                 .forEach(open -> aborted.add(new AbortedRange(open.producer().id(), open.firstOffset(), nextOffset)));
         hasAborted = !aborted.isEmpty() || replay.transactions().hasAborted();
+        recordsEnd = nextOffset;
+        // The cut may lie within a hole of the source.
+        nextOffset = Math.max(nextOffset, replay.largeHoles().endOffset());
+        largeHoles = replay.largeHoles();
+        if (cut.getLeavesHole()) {
+            nextOffset = Breaks.offsetAfter(nextOffset, first.term());
+            largeHoles = largeHoles.with(new LargeHoles.Hole(recordsEnd, nextOffset));
+        }
+        holesEnd = nextOffset > recordsEnd ? nextOffset : holesEnd;
     }
 
     /** A reader that resumes in an older generation is served only if the base knows where that has ended. */
@@ -330,6 +346,11 @@ final class PartitionCopy {
                     add(batch, isAborted.test(batch));
                 }
             });
+            for (long at = recordsEnd; at < nextOffset; at += Integer.MAX_VALUE) {
+                int offsets = (int) Math.min(Integer.MAX_VALUE, nextOffset - at);
+                Payload skip = Payload.wrap(Holes.skip(offsets));
+                add(new StoredBatch(at, at + offsets, 0, first.term(), restore.getBeganMs(), skip), false);
+            }
         } finally {
             if (tail != null) {
                 tail.close();
@@ -359,7 +380,7 @@ final class PartitionCopy {
                 new Snapshot(
                         first,
                         nextOffset,
-                        PartitionReplay.stateWith(lowWatermark, nextOffset, hasAborted, holesEnd),
+                        PartitionReplay.stateWith(lowWatermark, nextOffset, hasAborted, holesEnd, largeHoles),
                         founders.encode()));
         ArchiveManifest.getSnapshot(shelf, at);
         Manifest base = source.manifest()

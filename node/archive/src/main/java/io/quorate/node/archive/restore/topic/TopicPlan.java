@@ -184,6 +184,9 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 .setAtMs(point.millis())
                 .setSourceFolder(point.folder().id());
         cuts.forEach(cut -> add(restore, cut, holdings, losses));
+        if (request.topic().equals(source.name())) {
+            restore.getCutsBuilderList().forEach(cut -> cut.setLeavesHole(!isWhole(cut.getEnd(), found)));
+        }
         TopicSettings settings = request.settings()
                 .withCompaction(source.settings())
                 .withTiering(source.settings())
@@ -261,6 +264,15 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
     private static boolean serves(RestorePoint point, TopicState topic) {
         return point.registry().nameOf(topic.partitions().get(0).groupId()).isPresent()
                 && point.registry().restores().unfinished(topic.name()).isEmpty();
+    }
+
+    /** Whether the restore reaches the end that the deletion has recorded for a partition. */
+    private static boolean isWhole(ArchivedEnd restored, Namesakes.Found found) {
+        return found.isDeleted()
+                && found.deletion().stream()
+                        .flatMap(gone -> gone.ends().stream())
+                        .anyMatch(end ->
+                                end.getGroupId() == restored.getGroupId() && end.getIndex() <= restored.getIndex());
     }
 
     /** Empty if the deletion has recorded where each partition ends. */

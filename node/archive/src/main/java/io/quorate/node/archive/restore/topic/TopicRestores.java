@@ -6,6 +6,7 @@ import io.quorate.internal.v1.StoredArchive;
 import io.quorate.internal.v1.StoredQueue;
 import io.quorate.internal.v1.StoredRestore;
 import io.quorate.node.api.ArchiveTrouble;
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -346,6 +347,17 @@ public final class TopicRestores {
                                         : unavailable(String.valueOf(fault.getMessage())))));
     }
 
+    /** The term is at least that of the present life. A restore that may lack records is a break, so their readers are told. */
+    private StoredRestore.Builder withTerm(StoredRestore.Builder restore) {
+        if (!context.features().isOn(Feature.NAMED_HOLES)) {
+            restore.getCutsBuilderList().forEach(StoredRestore.Cut.Builder::clearLeavesHole);
+        }
+        long term =
+                Math.max(restore.getTerm(), context.metadata().replica().core().term());
+        boolean isBreak = restore.getCutsList().stream().anyMatch(StoredRestore.Cut::getLeavesHole);
+        return restore.setTerm(isBreak ? Breaks.after(term, context.time().millis()) : term);
+    }
+
     private void begin(
             TopicRestore.Request request, TopicPlan plan, long folder, Consumer<Result<TopicRestore>> answer) {
         TopicState like = plan.like();
@@ -363,13 +375,9 @@ public final class TopicRestores {
                             plan.sentences())));
             return;
         }
-        StoredRestore restore = plan.restore().toBuilder()
+        StoredRestore restore = withTerm(plan.restore().toBuilder())
                 .setStage(StoredRestore.Stage.STAGE_COPYING)
                 .setFolder(folder)
-                // No break may lie between this term and those of the present life.
-                .setTerm(Math.max(
-                        plan.restore().getTerm(),
-                        context.metadata().replica().core().term()))
                 .setBeganMs(context.time().millis())
                 .build();
         begun = Optional.of(new Begun(request, restore.getBeganMs(), plan.losses()));

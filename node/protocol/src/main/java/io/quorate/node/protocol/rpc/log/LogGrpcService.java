@@ -13,6 +13,7 @@ import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.NodeApi;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.protocol.rpc.AliasingMarshaller;
@@ -121,6 +122,7 @@ public final class LogGrpcService implements BindableService, LogServiceGrpc.Asy
         if (marks.lastGeneration() > 0) {
             response.setLastGeneration(marks.lastGeneration());
         }
+        HolesCodec.encode(marks.largeHoles()).ifPresent(response::setLargeHoles);
         ReadRequests.stableOffset(marks, committed).ifPresent(response::setStableOffset);
         session.extend(marks, committed, response::setSessionToken);
         marks.stalenessMillis().ifPresent(response::setStalenessMs);
@@ -148,6 +150,7 @@ public final class LogGrpcService implements BindableService, LogServiceGrpc.Asy
                 .setLowWatermark(marks.lowWatermark())
                 .setHighWatermark(marks.highWatermark())
                 .setGeneration(marks.generation());
+        HolesCodec.encode(marks.largeHoles()).ifPresent(response::setLargeHoles);
         session.extend(marks, false, response::setSessionToken);
         return response.build();
     }

@@ -93,7 +93,7 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         if (!acceptsHoles && ReadRequests.mayHaveHoles(slice.marks(), committed) && hasHole(slice, fromOffset)) {
             return Optional.of(Refusal.of(
                             Refusal.Reason.INVALID_ARGUMENT,
-                            "the topic is compacted, has aborted transactions or was copied by a link, so some offsets between "
+                            "the topic is compacted, has aborted transactions, or was restored or copied by a link, so some offsets between "
                                     + fromOffset
                                     + " and "
                                     + Math.max(slice.nextOffset(), slice.marks().floor())
@@ -104,7 +104,9 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         }
         hadTrimmedHoles |= committed && slice.marks().lowWatermark() > fromOffset && hasHole(slice, fromOffset);
         sliceEnd = slice.nextOffset();
-        holeGeneration = committed && slice.marks().hasAborted() ? slice.lastGeneration() : 0;
+        boolean mayPassBreak = slice.marks().breakGeneration() > 0
+                || (committed && slice.marks().hasAborted());
+        holeGeneration = mayPassBreak ? slice.lastGeneration() : 0;
         return whyRefused(slice.marks()).or(() -> deletes.check(fromOffset, slice.marks()));
     }
 

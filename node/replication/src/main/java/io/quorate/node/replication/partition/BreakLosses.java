@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.replication.partition;
+
+/** Knows at which {@linkplain io.quorate.node.api.Breaks breaks} a partition may have lost records. */
+@FunctionalInterface
+public interface BreakLosses {
+    BreakLosses NONE = _ -> false;
+
+    /**
+     * The newest break in a log, which no record follows.
+     *
+     * @param generation the first one after the break
+     * @param lastGeneration that of the last entry with offsets; 0 if there is none
+     * @param beginsLog whether no entry comes before the break
+     */
+    record Break(long groupId, long generation, long lastGeneration, boolean beginsLog) {}
+
+    boolean mayHaveLost(Break at);
+}

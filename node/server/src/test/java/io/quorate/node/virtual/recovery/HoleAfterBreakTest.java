@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.node.virtual.recovery;
+
+import static io.quorate.node.virtual.VirtualCluster.from;
+import static io.quorate.node.virtual.VirtualCluster.plain;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.Marks;
+import io.quorate.node.api.Result;
+import io.quorate.node.api.Slice;
+import io.quorate.node.api.TopicPartition;
+import io.quorate.node.seam.PeerMessage;
+import io.quorate.node.virtual.VirtualCluster;
+import io.quorate.node.virtual.VirtualGroup;
+import io.quorate.node.virtual.VirtualNode;
+import io.quorate.node.virtual.VirtualRecovery;
+import io.quorate.node.virtual.WorkedQueue;
+import io.quorate.raft.message.AppendRequest;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** The partition has two records. {@link ReusedOffsetsTest} has the kinds of break. */
+@DisplayName("The hole after a break")
+class HoleAfterBreakTest {
+    private final VirtualCluster cluster = VirtualCluster.started(3);
+    private final VirtualRecovery operator = new VirtualRecovery(cluster);
+    private final TopicPartition orders = cluster.topic("orders");
+
+    @BeforeEach
+    void fill() {
+        cluster.append(orders, plain("a", "b"));
+        cluster.run(3_000);
+    }
+
+    private Marks marks() {
+        return VirtualCluster.marks(cluster.lastingLeader(orders), orders);
+    }
+
+    private void loseOneRecord() {
+        cluster.run(1_000);
+        List<SimulatedDisk> backup = operator.backUp();
+        cluster.append(orders, plain("lost"));
+        operator.restore(backup);
+        cluster.awaitLastingLeaders();
+    }
+
+    @Test
+    @DisplayName("lets a reader with the offset of a lost record wait for the first new one")
+    void beforeNewRecords() {
+        loseOneRecord();
+
+        VirtualCluster.Collected read = cluster.read(cluster.leader(orders), orders, from(3));
+
+        assertTrue(read.ended, () -> String.valueOf(read.refusal));
+        assertEquals(List.of(), read.batches());
+    }
+
+    @Test
+    @DisplayName("gives a reader that passes it a generation with which it can go on")
+    void passed() {
+        loseOneRecord();
+        VirtualNode leader = cluster.leader(orders);
+
+        Slice last = cluster.read(leader, orders, from(0)).lastSlice;
+
+        assertEquals(marks().highWatermark(), last.nextOffset());
+        assertEquals(marks().lastGeneration(), last.lastGeneration());
+    }
+
+    @Test
+    @DisplayName("is left once, whatever elections and restarts follow")
+    void once() {
+        loseOneRecord();
+        long end = marks().highWatermark();
+
+        operator.stopAll();
+        operator.startAll();
+
+        assertEquals(end, marks().highWatermark());
+        assertEquals(end, cluster.append(orders, plain("new")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("is left by the next leader if the first one fails before the others have it")
+    void firstLeaderFails() {
+        long groupId = marks().groupId();
+        List<SimulatedDisk> backup = operator.backUp();
+        cluster.network()
+                .drop((_, message) -> message instanceof PeerMessage.ForGroup sent
+                        && sent.groupId() == groupId
+                        && sent.message() instanceof AppendRequest append
+                        && append.entries().stream().anyMatch(entry -> entry.nextOffset() > 2));
+        operator.restore(backup);
+        VirtualNode first = cluster.all().stream()
+                .filter(node -> node.api().openAppend(orders, OptionalLong.empty()) instanceof Result.Ok)
+                .findFirst()
+                .orElseThrow();
+
+        first.kill();
+        cluster.network().drop((_, _) -> false);
+
+        assertTrue(cluster.append(orders, plain("new")).baseOffset > 1_000_000_000);
+        assertEquals(3, VirtualCluster.marks(cluster.leader(orders), orders).recordsFrom(0));
+    }
+
+    @Test
+    @DisplayName("is not left by a recovery that knows the log to be complete")
+    void completeLog() {
+        operator.stopAll();
+        operator.recover(operator.planFrom(1, 2), 1, 2);
+
+        assertEquals(2, cluster.append(orders, plain("new")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("is not left in a topic that is created later")
+    void laterTopic() {
+        loseOneRecord();
+
+        assertEquals(0, cluster.append(cluster.topic("later"), plain("first")).baseOffset);
+    }
+
+    @Test
+    @DisplayName("is no part of a group's lag")
+    void lag() {
+        VirtualGroup group = new VirtualGroup(cluster, "billing");
+        group.location();
+        cluster.run(3_000);
+        group.commit(orders, 1).value();
+        loseOneRecord();
+
+        cluster.append(orders, plain("c", "d"));
+
+        assertEquals(OptionalLong.of(3), group.positions("orders").getFirst().lag());
+    }
+
+    @Test
+    @DisplayName("is no part of a queue's backlog, and its workers get the records on both sides")
+    void queue() {
+        WorkedQueue queue = new WorkedQueue(cluster, "jobs", orders).created();
+        loseOneRecord();
+
+        long next = cluster.append(orders, plain("c")).baseOffset;
+
+        assertEquals(3, queue.figures().lag());
+        assertEquals(List.of(0L, 1L, next), queue.drain());
+        assertEquals(0, queue.figures().lag());
+    }
+
+    @Test
+    @DisplayName("is not counted as lost by a queue if a trim removes it")
+    void trimmedUnderQueue() {
+        WorkedQueue queue = new WorkedQueue(cluster, "jobs", orders).created();
+        queue.drain();
+        loseOneRecord();
+
+        cluster.trim(orders, marks().highWatermark()).value();
+        cluster.run(3_000);
+
+        assertEquals(0, queue.figures().totals().lost());
+    }
+}
