@@ -91,8 +91,9 @@ final class Failover {
         if (!cluster.oneIn(4)) {
             copyBacklog();
             resultBytes = 4_000;
+            workUntilTrimmed();
         }
-        work(2_000 + cluster.prng.nextInt(5_000), cluster.oneIn(4));
+        work(cluster.prng.nextInt(3_000), cluster.oneIn(4));
         source.note("! is lost");
         isCut = true;
         source.faults.endForGood();
@@ -158,6 +159,13 @@ final class Failover {
         onDescribed(standby.await("the backlog", Region.description(), link -> link.getCopiedUntilMs() > nowMillis));
     }
 
+    /** Some runs check retention too rarely for that, so it gives up. */
+    private void workUntilTrimmed() {
+        for (int left = 15; left > 0 && !namesIn(source, JOBS).isEmpty(); left--) {
+            work(1_000, false);
+        }
+    }
+
     /** A promise stays, also if a new leader of the registry does not know it. */
     private void onDescribed(LinkDescription link) {
         standby.note(link);
@@ -217,8 +225,8 @@ final class Failover {
                 PromoteLinkResponse::getDone);
         Set<String> open = new TreeSet<>(jobs.keySet());
         open.removeIf(name -> jobs.getOrDefault(name, 0L) >= promisedMillis);
-        open.removeAll(namesIn(RESULTS));
-        Set<String> kept = namesIn(JOBS);
+        open.removeAll(namesIn(standby, RESULTS));
+        Set<String> kept = namesIn(standby, JOBS);
         standby.note("has the jobs " + kept + ", and lacks the results of " + open);
         open.forEach(name -> Violation.require(
                 kept.contains(name),
@@ -227,13 +235,13 @@ final class Failover {
                 name));
         standby.await(() -> "the results of " + open, () -> {
             takeJobs(standby);
-            open.removeAll(namesIn(RESULTS));
+            open.removeAll(namesIn(standby, RESULTS));
             return open.isEmpty();
         });
     }
 
-    private Set<String> namesIn(TopicPartition partition) {
-        return new TreeSet<>(standby.await("a read", ReadLog.of(partition)).rows().values().stream()
+    private static Set<String> namesIn(Region region, TopicPartition partition) {
+        return new TreeSet<>(region.await("a read", ReadLog.of(partition)).rows().values().stream()
                 .map(Row::key)
                 .toList());
     }
