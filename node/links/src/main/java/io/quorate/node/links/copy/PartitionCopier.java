@@ -458,8 +458,32 @@ final class PartitionCopier {
                         progress = now;
                         trim(startOffset);
                     },
-                    this::onOwnRefusal);
+                    refusal -> onRefusedCopy(refusal, startOffset));
         });
+    }
+
+    /**
+     * Without room no round completes, so no further trim would be allowed, and the link would stand for good. The copy then follows the
+     * source's start at once, unless its records are jobs.
+     */
+    private void onRefusedCopy(Refusal refusal, long startOffset) {
+        long start = Math.min(startOffset, progress.nextOffset());
+        if (trimsByRound() && hasJobs()) {
+            start = Math.min(start, allowedStart);
+        }
+        if (refusal.reason() == Reason.DISK_FULL && start > progress.startOffset()) {
+            step(new LinkStep.Trim(number(), start), () -> onOwnRefusal(refusal));
+        } else {
+            onOwnRefusal(refusal);
+        }
+    }
+
+    private boolean hasJobs() {
+        return !node.registry().queues().namesOn(name.topic()).isEmpty()
+                || node.registry()
+                        .topic(name.topic())
+                        .filter(state -> !state.settings().retentionQueues().isEmpty())
+                        .isPresent();
     }
 
     private void trim(long sourceStart) {

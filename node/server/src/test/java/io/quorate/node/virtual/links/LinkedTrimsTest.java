@@ -7,8 +7,11 @@ import io.quorate.internal.v1.CopyReport;
 import io.quorate.internal.v1.CopyReportRequest;
 import io.quorate.node.links.source.ModelSource;
 import io.quorate.node.links.source.ModelSource.Kind;
+import io.quorate.node.links.source.SourceCalls.Queue;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -81,6 +84,26 @@ class LinkedTrimsTest {
         linked.promote(request -> request.addTopics("jobs"));
 
         assertEquals(Map.of(1L, "b"), linked.records("jobs", 0));
+    }
+
+    @Test
+    @DisplayName("makes room on full disks by the source's trims, but not by those of jobs")
+    void fullDisks() {
+        source.queues.add(new Queue("workers", Set.of("jobs"), Map.of()));
+        ModelSource.Log events = source.create("events", 1).logs.get(0);
+        events.append("old", "kept");
+        linked.cluster.run(45_000);
+        linked.cluster.all().forEach(node -> node.disk().leaveFree(15 << 20));
+        linked.cluster.run(5_000);
+
+        for (ModelSource.Log log : List.of(events, jobs)) {
+            log.append("without room");
+            log.trim(1);
+        }
+        linked.cluster.run(5_000);
+
+        assertEquals(Map.of(1L, "kept"), linked.records("events", 0));
+        assertEquals(BOTH_JOBS, linked.records("jobs", 0));
     }
 
     @Test
