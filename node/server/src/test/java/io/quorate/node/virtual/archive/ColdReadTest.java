@@ -306,7 +306,7 @@ class ColdReadTest {
     }
 
     @Test
-    @DisplayName("a look-up of a key is refused until compaction has indexed them, and then finds the committed value")
+    @DisplayName("a look-up of a key needs the bucket, and finds the committed value before and after compaction")
     void keys() {
         topic.write("a=1");
         TransactionalWriter writer = new TransactionalWriter(cluster, "writer");
@@ -318,14 +318,19 @@ class ColdReadTest {
                         TABLE.topic(),
                         TopicSettings.Change.NONE
                                 .with(TopicSetting.CLEANUP_POLICY, "compact")
+                                .with(TopicSetting.MIN_COMPACTION_LAG_MS, 3_600_000L)
                                 .with(TopicSetting.COMPACTION, "on"),
                         0)
                 .value();
         cluster.run(2_000);
 
-        assertEquals(Reason.OVERLOADED, get("a").refusal().reason());
+        assertEquals(Reason.ARCHIVE_UNAVAILABLE, get("a").refusal().reason());
 
         archived.bucket.trouble = null;
+        cluster.run(2_000);
+        assertEquals(0, get("a").value().found().orElseThrow().offset());
+        cluster.alter(TABLE.topic(), TopicSettings.Change.NONE.without(TopicSetting.MIN_COMPACTION_LAG_MS), 0)
+                .value();
         topic.files.await("indexed packs in the bucket", () -> manifest().packs().stream()
                 .noneMatch(pack -> pack.isVerbatim() || pack.isLocal()));
         assertEquals(0, get("a").value().found().orElseThrow().offset());
