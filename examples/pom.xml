@@ -33,6 +33,20 @@
       <artifactId>quorate-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- A test runs the packed command, so it must be built first. None of it belongs on the class path. -->
+      <groupId>io.quorate</groupId>
+      <artifactId>quorate-cli</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <profiles>

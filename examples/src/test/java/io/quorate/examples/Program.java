@@ -76,7 +76,11 @@ final class Program implements AutoCloseable {
 
     /** Ends the input, and returns the exit code. */
     int finish() throws IOException, InterruptedException {
-        process.getOutputStream().close();
+        try {
+            process.getOutputStream().close();
+        } catch (IOException ended) {
+            // The program has not waited for all of its input.
+        }
         return process.waitFor();
     }
 

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+package io.quorate.examples;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.quorate.client.LogRecord;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
+import io.quorate.client.transaction.TransactionalProducer;
+import io.quorate.testkit.TestCluster;
+import io.quorate.testkit.TestClusterConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Each {@link Client} meets each mishap. The user reads no warning, so only an exit code counts as a loud failure. */
+@DisplayName("A user who keeps every default")
+@DisabledOnOs(OS.WINDOWS)
+@Timeout(600)
+@Tag("languages")
+class HurriedUserTest {
+    private static final TestClusterConfig ONE_NODE =
+            TestClusterConfig.ofNodes(1).withHttp();
+    private static final Pattern VALUE = Pattern.compile("(kept|lost|aborted|new)-\\d");
+    private static final String[] NEW = {"new-1", "new-2", "new-3", "new-4"};
+
+    /** The reader has seen two kept and two lost records. */
+    private static final long STORED_OFFSET = 4;
+
+    @Test
+    @DisplayName("has all records in the log or gets a failure, if one of them is too large")
+    void tooLarge() throws Exception {
+        List<String> lines = List.of("first", "x".repeat(5 << 20), "third");
+        try (TestCluster cluster = TestCluster.start(ONE_NODE)) {
+            for (Client client : Client.values()) {
+                WatchedLog log = new WatchedLog(cluster, client.name());
+                try (Program writer = client.writer(cluster, log.topic())) {
+                    type(writer, lines);
+
+                    assertWrittenOrFailed(client, writer, lines, log);
+                }
+            }
+        }
+    }
+
+    @Test
+    @DisplayName("has all records in the log or gets a failure, if an outage is longer than a writer's patience")
+    void outage() throws Exception {
+        Map<Client, Program> writers = new EnumMap<>(Client.class);
+        Map<Client, WatchedLog> logs = new EnumMap<>(Client.class);
+        try (TestCluster cluster = TestCluster.start(ONE_NODE)) {
+            // kcat reads its input in blocks, and sends a line only when the block with its end is full.
+            List<String> before = List.of("first", "x".repeat(4_096));
+            for (Client client : Client.values()) {
+                logs.put(client, new WatchedLog(cluster, client.name()));
+                writers.put(client, client.writer(cluster, client.name()));
+                type(writers.get(client), before);
+            }
+            for (Client client : Client.values()) {
+                succeed(Client.quorate(cluster, "read", client.name(), "--follow", "-n", "1"));
+            }
+            try (Producer witness = cluster.client().producer(Client.JAVA.name(), ProducerConfig.DEFAULT)) {
+                cluster.node(1).kill();
+                writers.values().forEach(writer -> type(writer, List.of("second")));
+                // It starts later than the writers, so its patience ends after theirs.
+                assertThrows(RuntimeException.class, () -> witness.send(LogRecord.of(new byte[0]))
+                        .join());
+            }
+            cluster.node(1).restart();
+
+            for (Client client : Client.values()) {
+                type(writers.get(client), List.of("third"));
+                assertWrittenOrFailed(
+                        client,
+                        writers.get(client),
+                        List.of("first", before.getLast(), "second", "third"),
+                        logs.get(client));
+            }
+        } finally {
+            for (Program writer : writers.values()) {
+                writer.close();
+            }
+        }
+    }
+
+    @Test
+    @DisplayName("reads no record of an aborted transaction")
+    void abort() throws Exception {
+        try (TestCluster cluster = TestCluster.start(ONE_NODE)) {
+            cluster.createTopic("orders", 1);
+            append(cluster, "kept-1");
+            try (TransactionalProducer producer = cluster.client().transactionalProducer("teller")) {
+                assertThrows(
+                        ArithmeticException.class,
+                        () -> producer.transact(transaction -> {
+                            transaction
+                                    .send("orders", LogRecord.of("aborted-1".getBytes(UTF_8)))
+                                    .join();
+                            throw new ArithmeticException("the sums differ");
+                        }));
+            }
+            append(cluster, "kept-2");
+
+            assertAllRead(cluster, 0, "kept-1", "kept-2");
+        }
+    }
+
+    @Test
+    @DisplayName("skips no new record with a stored offset, after a restore to an earlier time")
+    void restore(@TempDir Path archive) throws Exception {
+        try (TestCluster cluster = TestCluster.start(
+                ONE_NODE.withSetting("archive.url", archive.toString()).withSetting("archive.interval_ms", "200"))) {
+            cluster.createTopic("orders", 1);
+            append(cluster, "kept-1", "kept-2");
+            String time = Instant.now().plusMillis(1).toString();
+            repeatUntil("", cluster, "topic", "restore", "orders", "--as", "trial", "--at", time, "--dry-run");
+            append(cluster, "lost-1", "lost-2");
+
+            succeed(Client.quorate(cluster, "topic", "delete", "orders", "--yes"));
+            succeed(Client.quorate(cluster, "topic", "restore", "orders", "--at", time));
+            append(cluster, NEW);
+
+            assertAllRead(cluster, STORED_OFFSET, NEW);
+        }
+    }
+
+    @Test
+    @DisplayName("skips no new record with a stored offset, after a forced promotion of a standby that was behind")
+    void promotion(@TempDir Path sources) throws Exception {
+        try (TestCluster standby = TestCluster.start(ONE_NODE.withSetting("links.sources_dir", sources.toString()))) {
+            try (TestCluster source = TestCluster.start(ONE_NODE)) {
+                Files.writeString(sources.resolve("main.properties"), "bootstrap.servers=" + source.kafkaAddress());
+                source.createTopic("orders", 1);
+                append(source, "kept-1", "kept-2");
+                succeed(Client.quorate(standby, "link", "create", "main", "--all-topics"));
+                repeatUntil("kept-2", standby, "read", "orders");
+                standby.node(1).kill();
+                append(source, "lost-1", "lost-2");
+            }
+            standby.node(1).restart();
+
+            succeed(Client.quorate(standby, "link", "promote", "main", "--force", "--yes"));
+            append(standby, NEW);
+
+            assertAllRead(standby, STORED_OFFSET, NEW);
+        }
+    }
+
+    private static void assertWrittenOrFailed(Client client, Program writer, List<String> lines, WatchedLog log)
+            throws Exception {
+        if (writer.finish() == 0) {
+            assertEquals(lengths(lines), lengths(log.values()), client + " has succeeded");
+        } else {
+            assertFalse(writer.errors().isBlank(), client + " has failed without a reason");
+        }
+    }
+
+    private static List<Integer> lengths(List<String> lines) {
+        return lines.stream().map(String::length).toList();
+    }
+
+    private static void assertAllRead(TestCluster cluster, long offset, String... wanted) throws Exception {
+        for (Client client : Client.values()) {
+            try (Program reader = client.reader(cluster, "orders", offset)) {
+                List<String> values = new ArrayList<>();
+                while (!values.contains(wanted[wanted.length - 1])) {
+                    VALUE.matcher(reader.nextLines(1).getFirst()).results().forEach(value -> values.add(value.group()));
+                }
+                assertEquals(List.of(wanted), values, client.name());
+            }
+        }
+    }
+
+    private static void append(TestCluster cluster, String... values) {
+        try (Producer producer = cluster.client().producer("orders", ProducerConfig.DEFAULT)) {
+            List.of(values).forEach(value -> producer.send(LogRecord.of(value.getBytes(UTF_8)))
+                    .join());
+        }
+    }
+
+    private static void type(Program writer, List<String> lines) {
+        try {
+            writer.type((String.join("\n", lines) + "\n").getBytes(UTF_8));
+        } catch (IOException ended) {
+            // The writer has given up, and its exit code says whether it was loud.
+        }
+    }
+
+    private static List<String> succeed(Program program) throws Exception {
+        try (program) {
+            return program.succeed();
+        }
+    }
+
+    /** Runs a command until it succeeds and prints the text. */
+    private static void repeatUntil(String text, TestCluster cluster, String... arguments) throws Exception {
+        while (true) {
+            try (Program command = Client.quorate(cluster, arguments)) {
+                if (command.finish() == 0
+                        && String.join("\n", command.succeed()).contains(text)) {
+                    return;
+                }
+            }
+        }
+    }
+}
