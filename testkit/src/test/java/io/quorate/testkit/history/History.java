@@ -362,7 +362,8 @@ final class History implements AutoCloseable {
                         .count();
         if (partitions <= MAX_PARTITIONS) {
             story.add(topic + " grows to " + partitions + " partitions");
-            note(operator.admin().alterTopic(topic, partitions, TopicOptions.NONE));
+            note(operator.admin()
+                    .alterTopic(topic, partitions, TopicOptions.NONE.withSetting("keys.may.move", "true")));
             append();
         }
     }
