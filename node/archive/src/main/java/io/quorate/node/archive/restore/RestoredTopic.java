@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.archive.restore;
 
+import io.quorate.node.api.Breaks;
 import io.quorate.node.api.TopicSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.cluster.metadata.Placement;
@@ -9,6 +10,7 @@ import io.quorate.node.replication.archive.ArchivedLog;
 import io.quorate.node.replication.base.Location;
 import io.quorate.node.replication.base.Manifest;
 import io.quorate.node.replication.base.Pack;
+import io.quorate.node.replication.partition.PartitionLog;
 import io.quorate.raft.log.EntryType;
 import java.util.List;
 import java.util.Set;
@@ -19,8 +21,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * @param state with its places on the new nodes
  * @param formerReplicas its replication factor in the source
- * @param records also those that are aborted, lost from a base, or trimmed since the last manifest. A link's holes since then
- *     count too
+ * @param records also those that are aborted, lost from a base, or trimmed since the last manifest. A link's small holes since
+ *     then count too
  * @param copiedBytes the entries that go into the directory
  * @param packBytes the packs that stay in the bucket at first
  * @param isPastRetention whether the source's {@code retention.ms} would delete some of the records at once
@@ -67,7 +69,17 @@ public record RestoredTopic(
 
     private static long recordsOf(GroupCut cut) {
         Manifest base = cut.manifest().base();
-        return base.packs().stream().mapToLong(Pack::records).sum() + cut.nextOffset() - base.floor();
+        long packed = base.packs().stream().mapToLong(Pack::records).sum();
+        long offsets = cut.nextOffset() - base.floor();
+        // Only the entries tell the size of a large hole, and to read them takes calls to the bucket.
+        return packed + (offsets < Breaks.LEAST_HOLE ? offsets : recordsAboveFloor(cut));
+    }
+
+    private static long recordsAboveFloor(GroupCut cut) {
+        long floor = cut.manifest().base().floor();
+        long[] records = {0};
+        cut.forEachEntry(entry -> records[0] += entry.nextOffset() > floor ? PartitionLog.recordsIn(entry) : 0);
+        return records[0];
     }
 
     /** An estimate: of a pack that is needed in part, each entry counts alike. */
