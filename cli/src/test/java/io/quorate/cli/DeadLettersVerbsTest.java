@@ -220,6 +220,19 @@ class DeadLettersVerbsTest {
     }
 
     @Test
+    @DisplayName("names a command that makes room for a record beyond the limit of its origin")
+    void recordBeyondLimit() {
+        run("topic create small --set max.batch.bytes=2000");
+        topic("huge", letter("small", 0, "a".repeat(5_000)));
+
+        String err = run("dead-letters resend huge").err();
+        Ran followed = run(err.substring(err.indexOf("topic alter small"), err.indexOf(" makes room")));
+
+        assertEquals(0, followed.exitCode(), followed::toString);
+        assertEquals(new Ran(0, "sent 1 letter back to small\n", ""), run("dead-letters resend huge"));
+    }
+
+    @Test
     @DisplayName("succeeds on a topic without any record")
     void emptyTopic() {
         topic("empty");

@@ -254,7 +254,7 @@ final class DeadLettersResendVerb extends ClientVerb {
         } catch (QuorateException e) {
             // The producer may have stopped at an earlier letter.
             awaitSent(backlog);
-            throw refused(backlog, record, e);
+            throw refused(backlog, record, to, e);
         }
     }
 
@@ -301,17 +301,29 @@ final class DeadLettersResendVerb extends ClientVerb {
             try {
                 sent.result().join();
             } catch (CompletionException e) {
-                throw e.getCause() instanceof QuorateException cause ? refused(backlog, sent.letter(), cause) : e;
+                throw e.getCause() instanceof QuorateException cause
+                        ? refused(backlog, sent.letter(), sent.to(), cause)
+                        : e;
             }
             countsByTopic.merge(sent.to().topic(), 1L, Long::sum);
             done = Optional.of(sent.letter().checkpoint());
         }
     }
 
-    private static CliException refused(Backlog backlog, ConsumedRecord letter, QuorateException cause) {
-        return CliException.of(cause, "letter " + letter.partition() + "@" + letter.offset())
-                .withAdvice("the next run begins with this letter; "
-                        + goOn(backlog, letter.partition(), letter.offset() + 1));
+    private static CliException refused(
+            Backlog backlog, ConsumedRecord letter, TopicPartition to, QuorateException cause) {
+        String subject = "letter " + letter.partition() + "@" + letter.offset();
+        String bytes = cause.metadata().get("size_bytes");
+        // The record may have fitted its topic only with compression.
+        CliException failure = cause.reason().equals("RECORD_TOO_LARGE") && bytes != null
+                ? CliException.failed(
+                        cause.reason(),
+                        subject + ": " + cause.getMessage(),
+                        "quorate topic alter " + TypedCommand.name(to.topic(), "--max-batch-bytes " + bytes)
+                                + " makes room for it")
+                : CliException.of(cause, subject);
+        return failure.withAdvice(
+                "the next run begins with this letter; " + goOn(backlog, letter.partition(), letter.offset() + 1));
     }
 
     private void report() {

@@ -72,8 +72,9 @@ public final class QueueReporter implements ReportingService {
 
         /** Whether records would go whatever their age and size, if no queue held them. */
         boolean isCleaned() {
-            return topic.settings().isCompacted()
-                    || (!isLinked && !topic.settings().retentionQueues().isEmpty());
+            return !isLinked
+                    && (topic.settings().isCompacted()
+                            || !topic.settings().retentionQueues().isEmpty());
         }
 
         Optional<Place> oldest() {

@@ -15,6 +15,21 @@ import org.junit.jupiter.api.Test;
 @DisplayName("A queue on a partition that follows a link")
 class QueueOnCopyTest {
     @Test
+    @DisplayName("does not hold back compaction, because it has no workers")
+    void compaction() {
+        VirtualCluster cluster = CompactedTopic.startCluster(1);
+        CopiedPartition copied = new CopiedPartition(cluster, CompactedTopic.EAGER);
+        copied.follow();
+        WorkedQueue queue = new WorkedQueue(cluster, "mail", CopiedPartition.PARTITION).created();
+        copied.ask(CopiedPartition.copy(0, CopiedPartition.record(0, "a=1"), CopiedPartition.record(1, "a=2")))
+                .value();
+
+        copied.topic.await("a pack", () -> copied.topic.base(copied.leader()).floor() == 2);
+
+        assertEquals(List.of(1L), queue.drain());
+    }
+
+    @Test
     @DisplayName("counts no loss when the source deletes records, even just before a promotion")
     void trimOfSource() {
         VirtualCluster cluster = CompactedTopic.startCluster(3);
