@@ -10,8 +10,8 @@ test('a price names each queue that has unfinished records, or may have some', (
   ];
 
   assert.deepEqual(unfinishedWork({queues}), [
-    'The queue busy has 15 unfinished records in this topic, and loses those that are deleted.',
-    'The queue silent may have unfinished records in this topic, and loses those that are deleted.',
+    'The queue busy has 15 unfinished records in this topic; a trim or a deletion takes them, and retention only if the queue opts out.',
+    'The queue silent may have unfinished records in this topic; a trim or a deletion takes them, and retention only if the queue opts out.',
   ]);
 });
 

@@ -110,8 +110,9 @@ public final class QuorateClient implements AutoCloseable {
         groups = new GroupAdmin(cluster);
         readers = new ReaderScope(cluster, new ReadMemory(config.readBufferBytes()), ConcurrentHashMap.newKeySet());
         // Each dead letter has its own record, which stays uncommitted if the letter fails.
-        consumers = new OpenConsumers(
-                readers, topics, topic -> producer(topic, ProducerConfig.DEFAULT.withStopAtFailure(false)));
+        // The other readers of a dead-letter topic may lack a codec.
+        ProducerConfig letters = ProducerConfig.DEFAULT.withStopAtFailure(false).withCompression(Compression.NONE);
+        consumers = new OpenConsumers(readers, topics, topic -> producer(topic, letters));
     }
 
     /**

@@ -36,7 +36,8 @@ public record UnfinishedWork(ClientConfig config, List<String> addresses, Durati
                             + (queue.getUnknownPartitions() > 0
                                     ? " may have unfinished records"
                                     : " has " + Confirmation.count(unfinished, "unfinished record"))
-                            + " in " + topic + ", and loses those that are deleted");
+                            + " in " + topic
+                            + "; a trim or a deletion takes them, and retention only if the queue opts out");
                 }
             }
         }

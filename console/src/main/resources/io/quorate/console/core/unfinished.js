@@ -9,6 +9,6 @@ export function unfinishedWork(page) {
   return page.queues.flatMap(({name, counts, unknownPartitions}) => {
     const records = [counts?.waiting, counts?.running, counts?.delayed, counts?.unsentDeadLetters].reduce((sum, each) => sum + BigInt(each ?? 0), 0n);
     const has = unknownPartitions ? 'may have unfinished records' : records > 0n && `has ${plural(records, 'unfinished record')}`;
-    return has ? [`The queue ${name} ${has} in this topic, and loses those that are deleted.`] : [];
+    return has ? [`The queue ${name} ${has} in this topic; a trim or a deletion takes them, and retention only if the queue opts out.`] : [];
   });
 }
