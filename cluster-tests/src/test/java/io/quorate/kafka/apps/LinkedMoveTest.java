@@ -23,6 +23,7 @@ import io.quorate.node.links.proof.SourceWriter.RetriableException;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,14 +78,18 @@ class LinkedMoveTest {
     @DisplayName(
             "moves topics with equal offsets through killed leaders, and back, and a group loses and repeats no record")
     void moves(Release release, @TempDir Path directory) throws Exception {
+        Path ofNodes = Files.createDirectory(directory.resolve("sources"));
         try (SourceKafka source = new SourceKafka(
                         release, directory, Set.of(SourceKafka.Option.ACLS), "log.cleaner.backoff.ms=100");
                 TestCluster cluster = TestCluster.start(
-                        TestClusterConfig.ofNodes(3).withSetting("links.sources_dir", directory.toString()));
+                        TestClusterConfig.ofNodes(3).withSetting("links.sources_dir", ofNodes.toString()));
                 SourceWriter writer = ServiceLoader.load(SourceReader.Opener.class)
                         .findFirst()
                         .orElseThrow()
                         .openWriter(source.writeFile(directory, "old"), Await.HANG)) {
+            // An open cluster copies only from a listener without a login. The commands log in, so that the fence holds
+            // them.
+            Files.writeString(ofNodes.resolve("old.properties"), "bootstrap.servers=" + source.address());
             source.allow(AclOperation.ALL, ResourceType.TOPIC, "*");
             source.allow(AclOperation.ALL, ResourceType.GROUP, "*");
             source.allow(AclOperation.ALL, ResourceType.CLUSTER, "kafka-cluster");

@@ -316,6 +316,7 @@ class KafkaSourceTest {
 
             Await.until("no group has an offset", Await.HANG, () -> value(source.groups("jobs"))
                     .isEmpty());
+            kafka.allow(AclOperation.DESCRIBE_CONFIGS, ResourceType.GROUP, "workers");
             Map.Entry<String, String> lock = Map.entry("share.record.lock.duration.ms", "20000");
             kafka.admin()
                     .incrementalAlterConfigs(Map.of(
@@ -330,6 +331,17 @@ class KafkaSourceTest {
                     .equals(new Result.Ok<>(workers)));
         }
         assertEquals(List.of(), value(source.queues("another")));
+    }
+
+    @Test
+    @DisplayName("name the rights without which Kafka would leave topics or groups out of its lists")
+    void wholeLists() throws Exception {
+        assertRefused(Reason.PERMISSION_DENIED, "Describe on all topics", source.login(""));
+        assertRefused(Reason.PERMISSION_DENIED, "Describe on the cluster", source.login());
+
+        kafka.allow(AclOperation.DESCRIBE, ResourceType.CLUSTER, "kafka-cluster");
+
+        assertEquals(new Result.Ok<>(true), source.login());
     }
 
     @Test

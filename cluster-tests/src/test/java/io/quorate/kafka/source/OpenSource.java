@@ -125,6 +125,10 @@ final class OpenSource implements AutoCloseable {
         return await(answer -> calls.readQueues(Set.of(topics), answer));
     }
 
+    Result<Boolean> login(String... topicPrefixes) {
+        return await(answer -> calls.checkLogin(Set.of(topicPrefixes), answer));
+    }
+
     Result<SourceCalls.Access> access(Payload knownDigest) {
         return await(answer -> calls.readAccess(knownDigest, answer));
     }

@@ -137,6 +137,8 @@ class StandbyOverSocketsTest {
             assertProblem("lacks the right Describe on all topics", here, LinkConfig.NONE.withAllTopics(true));
             assertProblem("lacks the right Describe on all groups", here, shop);
             source.addRules(List.of(Rule.allow("link", Operation.DESCRIBE, Resource.groupPrefix(""))));
+            assertProblem("lacks the right Describe on the cluster", here, shop);
+            source.addRules(List.of(Rule.allow("link", Operation.DESCRIBE, Resource.CLUSTER)));
             assertProblem("the source demands a login, but security is not on here", here, shop);
         }
     }

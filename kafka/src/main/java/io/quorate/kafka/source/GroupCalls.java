@@ -52,7 +52,7 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
  * nodes names the groups of all coordinators, and the lists must have each of them.
  */
 final class GroupCalls {
-    static final String OFFSETS_TOPIC = "__consumer_offsets";
+    private static final String OFFSETS_TOPIC = "__consumer_offsets";
     private static final int FIRST_VERSION_WITH_MANY_GROUPS = 8;
     private static final int GROUPS_PER_REQUEST = 100;
 

@@ -4,7 +4,6 @@ package io.quorate.kafka.source;
 import io.quorate.kafka.source.Connections.Kind;
 import io.quorate.kafka.source.TopicCalls.Description;
 import io.quorate.node.api.Refusal.Reason;
-import io.quorate.node.links.source.SourceCalls.Topic;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -34,7 +33,7 @@ record RightsCalls(Connections connections, KnownBrokers brokers, long deadlineN
 
     CompletableFuture<Void> requireWholeLists(Set<String> topicPrefixes) {
         return new TopicCalls(connections, brokers, deadlineNanos)
-                .describe(Optional.of(Set.of(GroupCalls.OFFSETS_TOPIC)))
+                .describe(Optional.of(Set.of()))
                 .thenCompose(source -> Requests.all(topicPrefixes, prefix -> requireTopics(source, prefix))
                         .thenCompose(done -> requireGroups(source))
                         .thenCompose(done -> requireCluster(source)));
@@ -69,10 +68,6 @@ record RightsCalls(Connections connections, KnownBrokers brokers, long deadlineN
 
     /** With this right, Kafka also lists a group whose own ACLs keep the login out. The reading of that group then fails. */
     private CompletableFuture<Void> requireCluster(Description source) {
-        Topic offsets = source.cluster().topics().get(GroupCalls.OFFSETS_TOPIC);
-        if (offsets == null || !offsets.isInternal()) {
-            return CompletableFuture.allOf();
-        }
         DescribeClusterRequestData request =
                 new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true);
         return send(source, new DescribeClusterRequest.Builder(request)).thenAccept(response -> {
