@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.LogRecord;
+import io.quorate.client.PartitionWriter;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
 import io.quorate.client.QuorateClient;
@@ -23,6 +24,7 @@ import io.quorate.client.queue.WorkerConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("sockets")
@@ -105,6 +108,52 @@ class FailedOutputTest {
             assertEquals(0, member.poll(PATIENCE).getFirst().offset());
         }
         assertEquals(0, nextOfGroup());
+    }
+
+    /** The ways in which a send throws, and so has neither a future nor a callback that fails. */
+    enum Refusal {
+        STOPPED_PRODUCER,
+        STOPPED_WRITER,
+        CLOSED_PRODUCER,
+        CLOSED_PRODUCER_WITH_CALLBACK,
+        CLOSED_WRITER,
+        NEGATIVE_OFFSET
+    }
+
+    private Runnable sendThatThrows(Refusal refusal) {
+        LogRecord fits = LogRecord.of(new byte[1]);
+        LogRecord tooLarge = LogRecord.of(new byte[3_000]);
+        PartitionWriter writer = client.writer(small, 0, ProducerConfig.DEFAULT);
+        switch (refusal) {
+            case STOPPED_PRODUCER -> assertThrows(CompletionException.class, output.send(tooLarge)::join);
+            case STOPPED_WRITER -> assertThrows(CompletionException.class, writer.append(List.of(tooLarge))::join);
+            case CLOSED_PRODUCER, CLOSED_PRODUCER_WITH_CALLBACK -> output.close();
+            case CLOSED_WRITER -> writer.close();
+            case NEGATIVE_OFFSET -> {}
+        }
+        return switch (refusal) {
+            case STOPPED_PRODUCER, CLOSED_PRODUCER -> () -> output.send(fits);
+            case CLOSED_PRODUCER_WITH_CALLBACK -> () -> copy(new byte[1]);
+            case STOPPED_WRITER, CLOSED_WRITER -> () -> writer.append(List.of(fits));
+            case NEGATIVE_OFFSET -> () -> writer.appendAt(-1, List.of(fits));
+        };
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @DisplayName("gets the same records again if its loop only logs the exception of a send")
+    void thrownBySend(Refusal refusal) {
+        Runnable send = sendThatThrows(refusal);
+        try (GroupConsumer member = client.consumer(input, input, EAGER)) {
+            assertEquals(0, member.poll(PATIENCE).getFirst().offset());
+            RuntimeException logged = assertThrows(RuntimeException.class, send::run);
+
+            QuorateException thrown = assertThrows(QuorateException.class, () -> member.poll(Duration.ZERO));
+
+            assertTrue(thrown.getMessage().contains(logged.getMessage()), thrown::getMessage);
+            assertEquals(0, member.poll(PATIENCE).getFirst().offset());
+        }
+        assertEquals(0, committed());
     }
 
     @Test

@@ -32,10 +32,6 @@ public final class AtomicWriter implements PartitionWriter {
 
     @Override
     public CompletableFuture<AppendResult> appendAt(long expectedNextOffset, List<LogRecord> records) {
-        if (expectedNextOffset < 0) {
-            throw new IllegalArgumentException(
-                    "expectedNextOffset is " + expectedNextOffset + "; an empty partition ends at 0");
-        }
         return send(records, OptionalLong.of(expectedNextOffset));
     }
 
@@ -56,8 +52,13 @@ public final class AtomicWriter implements PartitionWriter {
         if (records.isEmpty()) {
             throw new IllegalArgumentException("the list of records is empty; an append needs at least one");
         }
-        List<LogRecord> copy = List.copyOf(records);
-        return producer.withFuture(callback -> producer.sendWhole(copy, expectedNextOffset, callback));
+        return producer.withFuture(callback -> {
+            if (expectedNextOffset.orElse(0) < 0) {
+                throw new IllegalArgumentException(
+                        "expectedNextOffset is " + expectedNextOffset.getAsLong() + "; an empty partition ends at 0");
+            }
+            producer.sendWhole(List.copyOf(records), expectedNextOffset, callback);
+        });
     }
 
     @Override

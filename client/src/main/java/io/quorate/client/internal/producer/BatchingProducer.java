@@ -131,9 +131,12 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
 
     /** A stopped producer throws here. A caller that ignores its futures would otherwise lose all further records. */
     CompletableFuture<AppendResult> withFuture(Consumer<Callback> send) {
-        checkOpen();
-        scope.firstFailure().throwIfStopped();
-        return SendFuture.of(loop, unseen, send);
+        return SendFuture.of(loop, unseen, callback -> {
+            // Checked as a part of the send, so that the consumer whose handler sends learns of the refusal.
+            checkOpen();
+            scope.firstFailure().throwIfStopped();
+            send.accept(callback);
+        });
     }
 
     @Override

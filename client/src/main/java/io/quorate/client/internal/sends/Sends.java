@@ -3,9 +3,11 @@ package io.quorate.client.internal.sends;
 
 import io.quorate.client.Producer;
 import io.quorate.client.QuorateException;
+import io.quorate.client.QuorateException.Outcome;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +64,10 @@ public final class Sends {
         return all;
     }
 
-    /** Makes a send with a callback. A callback sees a failure, but does not catch it. */
+    /**
+     * Makes a send with a callback. A callback sees a failure, but does not catch it. A send that throws has an uncaught failure
+     * too: its exception may end in a catch block around a whole poll loop, which only logs it.
+     */
     public static void include(Consumer<Producer.Callback> send, Producer.Callback callback) {
         include(null, send, callback);
     }
@@ -74,15 +79,34 @@ public final class Sends {
             return;
         }
         watching.forEach(Sends::onSent);
+        // A send can both throw and call back, if the client closes at that moment.
+        AtomicBoolean counted = new AtomicBoolean();
         try {
             send.accept((result, error) -> {
-                watching.forEach(sends -> sends.onResult(attention, error));
+                if (!counted.getAndSet(true)) {
+                    watching.forEach(sends -> sends.onResult(attention, error));
+                }
                 callback.onCompletion(result, error);
             });
         } catch (RuntimeException | Error thrown) {
-            watching.forEach(sends -> sends.onResult(null, null));
+            if (!counted.getAndSet(true)) {
+                QuorateException failure = asFailure(thrown);
+                watching.forEach(sends -> sends.onResult(null, failure));
+            }
             throw thrown;
         }
+    }
+
+    private static QuorateException asFailure(Throwable thrown) {
+        return switch (thrown) {
+            case QuorateException refusal -> refusal;
+            case IllegalArgumentException _, NullPointerException _ ->
+                new QuorateException("INVALID_ARGUMENT", thrown.toString(), false, Outcome.NOT_APPLIED, thrown);
+            // The producer or its client is closed.
+            case IllegalStateException _ ->
+                new QuorateException("SHUTTING_DOWN", thrown.getMessage(), false, Outcome.UNKNOWN, thrown);
+            default -> new QuorateException("INTERNAL", thrown.toString(), false, Outcome.UNKNOWN, thrown);
+        };
     }
 
     private synchronized void onSent() {
