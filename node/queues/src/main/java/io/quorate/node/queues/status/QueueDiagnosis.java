@@ -235,8 +235,12 @@ final class QueueDiagnosis {
                                         .sum())
                                 + " in " + some.names() + ": retention and compaction wait for " + some.oldestRecord()
                                 + ", which is not finished",
-                        "let workers finish the records, or delete the queue if nobody needs it"
-                                + (settings.holdsRecords() ? optOut : "")));
+                        // The link would create a deleted queue again, and restore the source's settings.
+                        some.reports().get(0).getLinked()
+                                ? "a link's copy has no workers" + optOut
+                                        + "; if the source is a Quorate cluster, run it there"
+                                : "let workers finish the records, or delete the queue if nobody needs it"
+                                        + (settings.holdsRecords() ? optOut : "")));
     }
 
     private String set(QueueSetting<?> setting, String value) {

@@ -72,9 +72,8 @@ public final class QueueReporter implements ReportingService {
 
         /** Whether records would go whatever their age and size, if no queue held them. */
         boolean isCleaned() {
-            return !isLinked
-                    && (topic.settings().isCompacted()
-                            || !topic.settings().retentionQueues().isEmpty());
+            return topic.settings().isCompacted()
+                    || (!isLinked && !topic.settings().retentionQueues().isEmpty());
         }
 
         Optional<Place> oldest() {
@@ -206,6 +205,7 @@ public final class QueueReporter implements ReportingService {
                 .setEpoch(figures.epoch())
                 .setGeneration(sample.generation())
                 .setFirstAlive(figures.firstAlive())
+                .setLinked(sample.isLinked())
                 .setHeldBytes(holdsSpace(sample, status) ? sample.bytes() : 0)
                 .setStatus(status);
         letterRefusals

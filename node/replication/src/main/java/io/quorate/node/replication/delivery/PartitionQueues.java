@@ -83,11 +83,6 @@ public final class PartitionQueues implements PartitionReplica.Observer {
     /** Only committed progress counts, because a trim can overtake the leader's changes. */
     @Override
     public long heldOffset() {
-        if (partition.followsLink()) {
-            // A copy has no workers, so it would never be compacted, and would keep the values that its source has
-            // deleted.
-            return Long.MAX_VALUE;
-        }
         QueueRegistry registry = node.registry();
         QueueTable table = partition.queues();
         List<QueueCopy> defined = registry.queuesOf(partition.name());

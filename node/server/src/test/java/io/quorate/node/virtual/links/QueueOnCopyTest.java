@@ -3,6 +3,7 @@ package io.quorate.node.virtual.links;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.quorate.node.api.QueueSetting;
 import io.quorate.node.api.TopicSettings;
 import io.quorate.node.replication.link.LinkStep;
 import io.quorate.node.virtual.CompactedTopic;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @DisplayName("A queue on a partition that follows a link")
 class QueueOnCopyTest {
     @Test
-    @DisplayName("does not hold back compaction, because it has no workers")
+    @DisplayName("holds back compaction until it opts out, because the source may not have finished the records")
     void compaction() {
         VirtualCluster cluster = CompactedTopic.startCluster(1);
         CopiedPartition copied = new CopiedPartition(cluster, CompactedTopic.EAGER);
@@ -24,6 +25,10 @@ class QueueOnCopyTest {
         copied.ask(CopiedPartition.copy(0, CopiedPartition.record(0, "a=1"), CopiedPartition.record(1, "a=2")))
                 .value();
 
+        cluster.run(30_000);
+        assertEquals(0, copied.topic.base(copied.leader()).floor());
+
+        queue.set(QueueSetting.HOLD_RECORDS, "false").value();
         copied.topic.await("a pack", () -> copied.topic.base(copied.leader()).floor() == 2);
 
         assertEquals(List.of(1L), queue.drain());
