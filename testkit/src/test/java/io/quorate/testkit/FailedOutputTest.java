@@ -157,6 +157,44 @@ class FailedOutputTest {
     }
 
     @Test
+    @DisplayName("has no input given up by its failure policy because its producer is closed")
+    void closedUnderPolicy() {
+        output.close();
+        ConsumerConfig skipping = EAGER.withFailurePolicy(FailurePolicy.skip().withAttempts(1));
+        try (GroupConsumer member = client.consumer(input, input, skipping)) {
+            assertThrows(
+                    IllegalStateException.class,
+                    () -> member.run(record -> {
+                        if (record.offset() == 2) {
+                            member.stop();
+                        }
+                        copy(record.value());
+                    }));
+        }
+        assertEquals(0, committed());
+    }
+
+    @Test
+    @DisplayName("has its worker end before a closed producer uses up the deliveries of all jobs")
+    void closedUnderWorker() {
+        client.queues().create(input, List.of(input), Map.of());
+        output.close();
+
+        try (Worker worker = client.worker(input, WorkerConfig.DEFAULT)) {
+            QuorateException thrown = assertThrows(
+                    QuorateException.class,
+                    () -> worker.run(job -> {
+                        if (job.received().offset() == 2) {
+                            worker.stop();
+                        }
+                        copy(job.received().value());
+                    }));
+
+            assertTrue(thrown.getMessage().contains("the producer has been closed"), thrown::getMessage);
+        }
+    }
+
+    @Test
     @DisplayName("cannot commit the input itself either")
     void commit() {
         try (GroupConsumer member = client.consumer(input, input, EAGER)) {

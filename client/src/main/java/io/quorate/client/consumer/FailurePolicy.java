@@ -17,9 +17,9 @@ import java.util.function.Predicate;
  * has changed the record's arrays.
  *
  * <p>Some failures say nothing about the record, so they end the run, and the record comes again: an {@link Error}, an
- * interrupt, a refusal of {@link IdempotentHandler}, and a producer that has stopped at another record. The last three
- * also count as the cause of another exception. Nor is a record given up for an exception that its handler throws while
- * the client closes.
+ * interrupt, a refusal of {@link IdempotentHandler}, and a producer that is closed or has stopped at another record.
+ * The last three also count as the cause of another exception. Nor is a record given up for an exception that its handler
+ * throws while the client closes.
  *
  * <p>A failing record holds up the later records of its partition, or with parallel handlers those of its key. A
  * handover does not wait for a backoff. Close the consumer before the resources that its handler uses, or the policy

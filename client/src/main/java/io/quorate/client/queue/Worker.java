@@ -41,7 +41,7 @@ public interface Worker extends AutoCloseable {
      * length. An {@link Error} of the handler releases the record, stops the worker, and is thrown here.
      *
      * @throws QuorateException if the queue is deleted, a right is missing, this thread is interrupted, a producer of
-     *     the handler has stopped at a failure, or the last jobs could not be settled within the request timeout
+     *     the handler is closed or has stopped at a failure, or the last jobs could not be settled within the request timeout
      * @throws IllegalStateException at a second call
      */
     void run(Handler handler);

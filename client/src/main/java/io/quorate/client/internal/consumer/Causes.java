@@ -34,7 +34,7 @@ public final class Causes {
                 || stopOfProducer(failure).isPresent();
     }
 
-    /** The refusal of a producer that has stopped at an earlier failure. */
+    /** The refusal of a producer that is closed, or has stopped at an earlier failure. */
     public static Optional<QuorateException> stopOfProducer(Throwable failure) {
         return of(failure)
                 .filter(QuorateException.class::isInstance)

@@ -45,7 +45,7 @@ public record Failure(
     /** This key is in the metadata if the node does not have the method. */
     public static final String UNIMPLEMENTED = "unimplemented";
 
-    /** This key is in the metadata of a record that fails only because its producer has stopped at another one. */
+    /** This key is in the metadata of a record that fails only because its producer is closed, or has stopped at another one. */
     public static final String PRODUCER_STOPPED = "producer_stopped";
 
     private static final String DOMAIN = "quorate";

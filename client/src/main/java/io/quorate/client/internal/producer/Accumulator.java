@@ -93,7 +93,7 @@ final class Accumulator {
 
     private void checkOpen() {
         if (closed) {
-            throw new IllegalStateException("the producer has been closed");
+            throw Closed.exception();
         }
     }
 

@@ -316,7 +316,7 @@ public final class BatchingProducer implements Producer, TopicWatch.Observer {
 
     private void checkOpen() {
         if (closed) {
-            throw new IllegalStateException("the producer has been closed");
+            throw Closed.exception();
         }
     }
 

@@ -75,7 +75,7 @@ final class BufferBudget {
             long remaining = timeoutNanos;
             while (true) {
                 if (closed) {
-                    throw new IllegalStateException("the producer has been closed");
+                    throw Closed.exception();
                 }
                 if (tryAcquire(bytes, modest.getAsBoolean())) {
                     return true;

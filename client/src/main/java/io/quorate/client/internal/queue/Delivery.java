@@ -58,7 +58,7 @@ final class Delivery implements Job {
      * Calls the handler on this thread, unless the job is cancelled, and waits for its sends. Afterwards the
      * {@link #verdict} is final.
      *
-     * @throws QuorateException if the handler's producer has stopped, so that every further job would fail too
+     * @throws QuorateException if the handler's producer is closed or has stopped, so that every further job would fail too
      */
     void handleWith(Worker.Handler handler) {
         synchronized (lock) {
