@@ -22,6 +22,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.Reader;
 import io.quorate.client.ReaderConfig;
 import io.quorate.client.ReaderConfig.Position;
+import io.quorate.client.TopicOptions;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
@@ -651,13 +652,31 @@ class HolesTest {
     }
 
     @Test
-    @DisplayName("a topic refuses pages of lines, which could be empty before the end")
+    @DisplayName("a topic that is being compacted refuses pages of lines, which could be empty before the end")
     void httpPagesOfLines() throws Exception {
-        HttpResponse<String> refusal =
-                HTTP.send(to("holes/records?maxRecords=7").build(), BodyHandlers.ofString());
+        client.admin().createTopic("table", 1, 1, TopicOptions.NONE.withSetting("cleanup.policy", "compact"));
 
-        assertEquals(400, refusal.statusCode());
-        assertTrue(refusal.body().contains("Accept: application/json"), refusal.body());
+        for (String query : List.of("", "&partitions=0")) {
+            HttpResponse<String> refusal =
+                    HTTP.send(to("table/records?maxRecords=7" + query).build(), BodyHandlers.ofString());
+
+            assertEquals(400, refusal.statusCode());
+            assertTrue(refusal.body().contains("Accept: application/json"), refusal.body());
+        }
+    }
+
+    @Test
+    @DisplayName("pages of lines pass holes that cannot grow, and only the last page is empty")
+    void httpPagesAcrossHoles() throws Exception {
+        List<Long> offsets = new ArrayList<>();
+        HttpResponse<String> page = send(to("holes/records?maxRecords=7"));
+        while (!page.body().isEmpty()) {
+            offsets.addAll(offsetsIn(page.body()));
+            page = send(to("holes/records?maxRecords=7&cursor="
+                    + page.headers().firstValue("Quorate-Cursor").orElseThrow()));
+        }
+
+        assertEquals(VISIBLE, offsets);
     }
 
     @Test

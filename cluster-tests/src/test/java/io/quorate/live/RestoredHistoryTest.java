@@ -285,6 +285,30 @@ class RestoredHistoryTest {
     }
 
     @Test
+    @DisplayName("pages of lines have all records on both sides of the hole, and only the last one is empty")
+    void pagesOfLines() throws Exception {
+        for (int maxRecords : List.of(1, 2, 3, 100)) {
+            assertEquals(List.of("a", "b", "e", "f", "g", "h"), valuesInPages("", maxRecords));
+            // This cursor is at the start of the hole, and has a generation from before the restore.
+            assertEquals(NEW, valuesInPages(cursors.get(2), maxRecords));
+        }
+    }
+
+    private static List<String> valuesInPages(String start, int maxRecords) throws Exception {
+        List<String> values = new ArrayList<>();
+        for (String cursor = start; ; ) {
+            HttpResponse<String> page = get(WHOLE_TOPIC + "?maxRecords=" + maxRecords + "&cursor=" + cursor);
+            assertEquals(200, page.statusCode(), page.body());
+            if (page.body().isEmpty()) {
+                return values;
+            }
+            assertTrue(page.body().lines().count() <= maxRecords, page.body());
+            page.body().lines().forEach(line -> values.add(line.replaceAll(".*\"value\":\"(\\w+)\".*", "$1")));
+            cursor = page.headers().firstValue("Quorate-Cursor").orElseThrow();
+        }
+    }
+
+    @Test
     @DisplayName("quorate read --follow ends, and names the command that goes on")
     void command() {
         Ran ran = command.join();

@@ -3,6 +3,7 @@ package io.quorate.node.protocol.http.records;
 
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
+import io.quorate.node.api.TopicSettings;
 import io.quorate.node.door.stream.MissedDeletes;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
 import io.quorate.node.protocol.http.exchange.Problem;
@@ -11,8 +12,6 @@ import io.quorate.node.protocol.rpc.TopicCursor;
 import io.quorate.node.protocol.rpc.TopicRecords;
 import io.quorate.v1.Consistency;
 import io.quorate.v1.FindOffsetRequest;
-import io.quorate.v1.GetTailRequest;
-import io.quorate.v1.GetTailResponse;
 import io.quorate.v1.LogServiceGrpc;
 import io.quorate.v1.PartitionCoverage;
 import io.quorate.v1.ReadRequest;
@@ -26,6 +25,7 @@ import io.quorate.wire.session.SessionToken;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -90,6 +90,7 @@ final class ReadPlan {
 
     private final ReadTopicRequest request;
     private final long groupId;
+    private final boolean isCompacted;
     private Optional<SessionToken> session = Optional.empty();
 
     /** The worst of all partitions; empty if one of them can prove no bound. */
@@ -101,6 +102,9 @@ final class ReadPlan {
         int count = topic.getPartitionsCount();
         this.request = request;
         this.groupId = topic.getPartitions(0).getGroupId();
+        Map<String, String> settings = new TreeMap<>();
+        topic.getSettingsList().forEach(setting -> settings.put(setting.getKey(), setting.getValue()));
+        this.isCompacted = new TopicSettings(settings, Map.of()).isCompacted();
         this.cursor = TopicCursor.parse(request.getCursor(), topic.getName(), groupId, count);
         TopicRecords.partitions(request.getPartitionsList(), topic.getName(), count)
                 .forEach(partition -> ranges.add(new Range(topic, partition)));
@@ -112,39 +116,29 @@ final class ReadPlan {
         topicCalls.forEach(ranges, this::locate, () -> refusal.or(this::whyChanged)
                 .or(this::whyOutOfRange)
                 .or(this::whyDeletesMissed)
+                .or(() -> isPage ? whyNoPages() : Optional.empty())
                 .ifPresentOrElse(
                         onRefused,
                         () -> topicCalls.forEach(
                                 ranges.stream()
                                         .filter(range -> isPage && range.mayHaveHoles)
                                         .toList(),
-                                this::beginPage,
+                                this::passHoles,
                                 () -> refusal.ifPresentOrElse(onRefused, () -> {
                                     shareMaxRecords();
                                     then.run();
                                 }))));
     }
 
-    /** Refuses the holes of compaction, which may empty a page after its cursor was promised. */
-    private void beginPage(Range range, NodeCalls calls, Runnable done) {
-        // Aborted records must not count as holes here.
-        GetTailRequest tail = GetTailRequest.newBuilder()
-                .setCommitted(false)
-                .setTopic(request.getTopic())
-                .setPartition(range.partition)
-                .setConsistency(levelWithoutSession())
-                .build();
-        Consumer<GetTailResponse> onTail = marks -> {
-            if (marks.getMayHaveHoles()) {
-                refusal = Optional.of(Problem.of(Refusal.of(
+    /** Compaction may empty a page after its cursor was promised. No other hole grows once a reader can see it. */
+    private Optional<Problem> whyNoPages() {
+        return isCompacted
+                ? Optional.of(Problem.of(Refusal.of(
                                 Reason.INVALID_ARGUMENT,
-                                "maxRecords: a topic that is compacted, or has the holes of a link, has no pages of lines; ask with Accept: application/json,"
+                                "maxRecords: a topic that is compacted has no pages of lines; ask with Accept: application/json,"
                                         + " or read one partition")
-                        .with("field", "maxRecords")));
-            }
-            passAborted(range, calls, done);
-        };
-        calls.ask(LogServiceGrpc.getGetTailMethod(), tail, onTail, problem -> refuse(range, problem, done));
+                        .with("field", "maxRecords")))
+                : Optional.empty();
     }
 
     private Consistency levelWithoutSession() {
@@ -152,7 +146,7 @@ final class ReadPlan {
     }
 
     /** Moves the start to the next record. A promised cursor counts offsets, and an empty page looks like the end. */
-    private void passAborted(Range range, NodeCalls calls, Runnable done) {
+    private void passHoles(Range range, NodeCalls calls, Runnable done) {
         if (refusal.isPresent() || range.isRead()) {
             done.run();
             return;
@@ -172,19 +166,29 @@ final class ReadPlan {
             boolean hasPassed = covered.getFromOffset() == range.nextOffset
                     && covered.getUntilOffset() > range.nextOffset
                     && covered.getUndecodableRecords() == 0;
-            if (hasPassed && found.getRecordsCount() == 0) {
-                startAt(
-                        range,
-                        Math.min(covered.getUntilOffset(), range.endOffset),
-                        () -> passAborted(range, calls, done));
+            if (!hasPassed) {
+                done.run();
+            } else if (found.getRecordsCount() == 0) {
+                skipTo(range, covered.getUntilOffset());
+                passHoles(range, calls, done);
             } else {
-                startAt(
-                        range,
-                        hasPassed ? Math.min(found.getRecords(0).getOffset(), range.endOffset) : range.nextOffset,
-                        done);
+                skipTo(range, found.getRecords(0).getOffset());
+                done.run();
             }
         };
         calls.ask(SearchServiceGrpc.getSearchMethod(), first, onFound, problem -> refuse(range, problem, done));
+    }
+
+    /**
+     * A break may lie in the hole, and a read beyond it is refused with a generation from before it. The cursor's history has been
+     * checked, so the newest generation can stand in.
+     */
+    private void skipTo(Range range, long offset) {
+        if (offset > range.nextOffset) {
+            range.nextOffset = Math.min(offset, range.endOffset);
+            range.lastGeneration = range.highGeneration;
+            cursor.set(range.partition, range.nextOffset, range.lastGeneration);
+        }
     }
 
     private void refuse(Range range, Problem problem, Runnable done) {
