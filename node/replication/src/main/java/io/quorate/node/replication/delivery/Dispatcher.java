@@ -334,9 +334,9 @@ public final class Dispatcher {
         state.passTime();
         if (term.partition().followsLink()) {
             // The source has deleted these records, and only its queue knows whether they were finished.
-            state.forgetBelow(term.log().startOffset());
+            state.forgetBelow(term.log().startOffset(), term.log().largeHoles());
         } else {
-            state.trim(term.log().startOffset());
+            state.trim(term.log().startOffset(), term.log().largeHoles());
         }
         picker.beginTurn();
         serve(deadReads);

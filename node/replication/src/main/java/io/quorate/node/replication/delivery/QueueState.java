@@ -2,6 +2,7 @@
 package io.quorate.node.replication.delivery;
 
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueCopy;
 import io.quorate.node.replication.queue.QueueFigures.Totals;
@@ -288,8 +289,8 @@ final class QueueState {
     // ---- records that leave without a worker
 
     /** Counts the unfinished records below the start of the log as lost. */
-    void trim(long startOffset) {
-        long count = forgetBelow(startOffset);
+    void trim(long startOffset, LargeHoles holes) {
+        long count = forgetBelow(startOffset, holes);
         if (count > 0) {
             lost += count;
             lastLossMillis = time.millis();
@@ -297,8 +298,8 @@ final class QueueState {
     }
 
     /** Drops the records below the start of the log, and returns their number. A locked one stays, because its worker has it. */
-    long forgetBelow(long startOffset) {
-        long count = Math.max(0, startOffset - cursor);
+    long forgetBelow(long startOffset, LargeHoles holes) {
+        long count = holes.recordsBetween(cursor, startOffset);
         skipTo(startOffset);
         for (Row row = rows.all.first(); row != null && row.offset() < startOffset; row = rows.all.after(row)) {
             if (!row.isLocked()) {

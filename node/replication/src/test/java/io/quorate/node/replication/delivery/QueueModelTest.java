@@ -4,6 +4,7 @@ package io.quorate.node.replication.delivery;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.replication.queue.QueueCommand;
 import io.quorate.node.replication.queue.QueueRules;
 import io.quorate.node.replication.queue.QueueTable;
@@ -174,7 +175,7 @@ class QueueModelTest {
             jobs.values().removeIf(Job::isDead);
             if (random.nextInt(8) == 0) {
                 long start = random.nextLong(queue.state.cursor() + 3);
-                queue.state.trim(start);
+                queue.state.trim(start, LargeHoles.NONE);
                 jobs.headMap(start).values().removeIf(job -> job.lock == 0);
             }
         }

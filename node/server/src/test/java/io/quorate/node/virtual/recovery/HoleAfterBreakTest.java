@@ -164,4 +164,17 @@ class HoleAfterBreakTest {
 
         assertEquals(0, queue.figures().totals().lost());
     }
+
+    @Test
+    @DisplayName("is not among the lost jobs if a trim removes a backlog on both sides of it")
+    void trimmedWithBacklog() {
+        WorkedQueue queue = new WorkedQueue(cluster, "jobs", orders).created();
+        loseOneRecord();
+        cluster.append(orders, plain("c"));
+
+        cluster.trim(orders, marks().highWatermark()).value();
+        cluster.run(3_000);
+
+        assertEquals(3, queue.figures().totals().lost());
+    }
 }
