@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView;
 import io.quorate.node.api.DirectoryAdvice;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
@@ -47,6 +48,9 @@ class DamageDuringMoveTest {
     private InspectedCluster inspected;
     private boolean isJoint;
     private boolean hasRecovered;
+
+    /** Whether the nodes cannot know that they have all records. New records then follow a hole. */
+    private boolean mayHaveLost;
 
     /** Node 5 leads the registry, has no replica, and hears of no finished move. */
     private void create(int replicas) {
@@ -110,7 +114,16 @@ class DamageDuringMoveTest {
 
     private void append() {
         Payload batch = VirtualCluster.plain("record " + acknowledged.size());
-        assertEquals(acknowledged.size(), cluster.append(ORDERS, batch).baseOffset);
+        long offset = cluster.append(ORDERS, batch).baseOffset;
+        if (mayHaveLost) {
+            assertEquals(
+                    List.of(new LargeHoles.Hole(acknowledged.size(), offset)),
+                    VirtualCluster.marks(cluster.leader(ORDERS), ORDERS)
+                            .largeHoles()
+                            .holes());
+        } else {
+            assertEquals(acknowledged.size(), offset);
+        }
         acknowledged.add(batch);
     }
 
@@ -161,9 +174,18 @@ class DamageDuringMoveTest {
 
     /** Counted from the end of the move, change 1 names the new voters, change 2 is joint, and change 3 announces it. */
     @ParameterizedTest(name = "from {0} to {1} replicas, changes {2} to {3}")
-    @CsvSource({"1,1,2,1", "1,1,2,2", "1,1,1,1", "1,3,3,1", "1,3,2,1", "3,1,2,1", "3,1,2,2", "3,1,1,1"})
+    @CsvSource({
+        "1,1,2,1,true",
+        "1,1,2,2,true",
+        "1,1,1,1,true",
+        "1,3,3,1,true",
+        "1,3,2,1,true",
+        "3,1,2,1,true",
+        "3,1,2,2,true",
+        "3,1,1,1,false"
+    })
     @DisplayName("keeps one leader and all records, if changes of its members lose their headers on all replicas")
-    void lostChanges(int replicas, int wanted, int first, int last) {
+    void lostChanges(int replicas, int wanted, int first, int last, boolean isInDoubt) {
         create(replicas);
         move(replicas, wanted);
         cluster.await("the joint entry", () -> isJoint);
@@ -181,6 +203,7 @@ class DamageDuringMoveTest {
                 log.stream().skip(changes - first).limit(first - last + 1).forEach(frame -> frame.rot(true)));
         startAll();
         followAdvice();
+        mayHaveLost = isInDoubt;
 
         assertMovedWithAllRecords(wanted);
     }
@@ -203,6 +226,7 @@ class DamageDuringMoveTest {
         }
         startAll();
         followAdvice();
+        mayHaveLost = true;
 
         assertMovedWithAllRecords(3);
     }
@@ -247,6 +271,7 @@ class DamageDuringMoveTest {
                 status.getFindingsList().toString().contains("quorate topic accept-loss orders/0"), status::toString);
 
         followAdvice();
+        mayHaveLost = true;
 
         assertFalse(hasRecovered);
         assertMovedWithAllRecords(1);

@@ -23,6 +23,7 @@ import io.quorate.node.api.ClusterView.ScrubView;
 import io.quorate.node.api.EventKind;
 import io.quorate.node.api.EventPage;
 import io.quorate.node.api.EventQuery;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.NodeEvent;
 import io.quorate.node.api.ReadConsistency;
@@ -742,11 +743,17 @@ class RepairTest {
         assertTrue(refused.message().contains("accept the loss there first"), refused.message());
         assertInstanceOf(Result.Ok.class, accepted, accepted.toString());
         assertEquals(Reason.CHANGE_REFUSED, refusedStill.reason());
+        // The two may have acknowledged records that the third lacks. No node can know, so a hole follows.
         cluster.await("all replicas have all records", () -> nodes.stream()
-                .allMatch(node -> view(node, 1).highWatermark() == BATCHES));
-        assertEquals(BATCHES, cluster.append(orders, plain("more")).baseOffset);
+                .allMatch(node -> view(node, 1).highWatermark() > BATCHES));
+        long next = cluster.append(orders, plain("more")).baseOffset;
         cluster.run(1_000);
-        nodes.forEach(node -> assertEquals(BATCHES + 1, marks(node, orders).highWatermark()));
+        for (VirtualNode node : nodes) {
+            assertEquals(
+                    List.of(new LargeHoles.Hole(BATCHES, next)),
+                    marks(node, orders).largeHoles().holes());
+            assertEquals(next + 1, marks(node, orders).highWatermark());
+        }
     }
 
     private String whyQuarantined(VirtualNode node) {
