@@ -288,8 +288,8 @@ class ReversalTest {
                         .alterTopic(
                                 "orders",
                                 0,
-                                VirtualCluster.valueOf(
-                                        TopicSettings.Change.NONE.with(Map.of("cleanup.policy", "compact"))),
+                                VirtualCluster.valueOf(TopicSettings.Change.NONE.with(
+                                        Map.of("cleanup.policy", "compact", "keys.may.move", "true"))),
                                 3,
                                 0,
                                 done))
