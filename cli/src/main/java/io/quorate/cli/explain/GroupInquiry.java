@@ -2,6 +2,7 @@
 package io.quorate.cli.explain;
 
 import io.quorate.cli.output.Json;
+import io.quorate.client.Admin.TailInfo;
 import io.quorate.client.QuorateClient;
 import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.GroupDescription;
@@ -71,8 +72,12 @@ final class GroupInquiry {
     }
 
     private boolean hasUnreadRecordsBefore(GroupPartition at, Instant time) {
-        long firstUnread = at.getHighWatermark() - at.getLag();
-        return client.admin().findOffset(at.getTopic(), at.getPartition(), time) > firstUnread;
+        long firstYounger = client.admin().findOffset(at.getTopic(), at.getPartition(), time);
+        return hasUnreadRecordsBelow(at, firstYounger, client.admin().tail(at.getTopic(), at.getPartition()));
+    }
+
+    static boolean hasUnreadRecordsBelow(GroupPartition at, long offset, TailInfo tail) {
+        return tail.recordsBetween(at.getCommitted(), offset) > 0;
     }
 
     /** Explains why a group cannot be described. Rethrows a refusal that is about the request itself. */

@@ -2,8 +2,10 @@
 package io.quorate.cli.explain;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.Admin.TailInfo;
 import io.quorate.client.QuorateException;
 import io.quorate.client.consumer.GroupDescription;
 import io.quorate.client.consumer.GroupDescription.Member;
@@ -14,6 +16,7 @@ import io.quorate.node.cluster.diagnosis.Evidence;
 import io.quorate.node.cluster.diagnosis.Explanation;
 import io.quorate.node.groups.status.GroupDiagnosis;
 import io.quorate.v1.EventKind;
+import io.quorate.v1.GroupPartition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -26,6 +29,7 @@ import org.junit.jupiter.api.Test;
 @DisplayName("The diagnosis of a consumer group")
 class GroupDiagnosisTest {
     private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
+    private static final long HOLE_OFFSETS = 130_000_000_000L;
 
     /** By default one member reads demo/0, whose log has the offsets 10 to 99, and has just committed 60. */
     private static final class Situation {
@@ -34,6 +38,7 @@ class GroupDiagnosisTest {
         String subscribed = "demo";
         int silentSeconds = 1;
         long committed = 60;
+        long holeOffsets;
         int commitAgeSeconds = 1;
         boolean recordsAreOld = true;
         boolean leaderAnswers = true;
@@ -49,7 +54,7 @@ class GroupDiagnosisTest {
                     World.GROUP,
                     Optional.of(new GroupPosition.Commit(committed, "", NOW.minusSeconds(commitAgeSeconds))),
                     told(10),
-                    told(100),
+                    told(100 + holeOffsets),
                     told(Math.max(0, 100 - Math.max(10, committed))),
                     Optional.of(new GroupPosition.Owner("m0", 3, revoking)).filter(owner -> owned && members > 0),
                     Optional.empty());
@@ -162,6 +167,40 @@ class GroupDiagnosisTest {
 
         group.committed = 100;
         assertEquals(List.of(), group.findings());
+    }
+
+    @Test
+    @DisplayName("blames a transaction only if no record waits before it, on whichever side a large hole lies")
+    void transactionAndHole() {
+        group.commitAgeSeconds = 31;
+        group.holeOffsets = HOLE_OFFSETS;
+
+        for (long recordsBefore : List.of(0L, 10L)) {
+            for (long holeBefore : List.of(0L, HOLE_OFFSETS)) {
+                group.world.openTransaction(60 + recordsBefore + holeBefore, 100 + HOLE_OFFSETS);
+
+                assertEquals(
+                        recordsBefore > 0,
+                        group.findings().contains("OUTAGE MEMBER_NOT_COMMITTING"),
+                        recordsBefore + " records and a hole of " + holeBefore + " before it: " + group.findings());
+            }
+        }
+    }
+
+    @Test
+    @DisplayName("finds old records before a large hole, and takes the hole itself for none")
+    void oldRecordsAndHole() {
+        long end = 100 + HOLE_OFFSETS;
+        TailInfo tail = new TailInfo(10, end + 20, 4, List.of(new TailInfo.Hole(100, end)));
+        GroupPartition.Builder at = GroupPartition.newBuilder().setHighWatermark(end + 20);
+
+        assertTrue(GroupInquiry.hasUnreadRecordsBelow(
+                at.setCommitted(50).setLag(70).build(), 80, tail));
+        assertFalse(GroupInquiry.hasUnreadRecordsBelow(
+                at.setCommitted(100).setLag(20).build(), end, tail));
+        assertTrue(GroupInquiry.hasUnreadRecordsBelow(at.build(), end + 1, tail));
+        assertFalse(GroupInquiry.hasUnreadRecordsBelow(
+                at.clearCommitted().setLag(110).build(), 10, tail));
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.quorate.v1.ListEventsResponse;
 import io.quorate.v1.Node;
 import io.quorate.v1.NodeStanding;
 import io.quorate.v1.NodeState;
+import io.quorate.v1.OldestTransaction;
 import io.quorate.v1.Partition;
 import io.quorate.v1.ReplicaRole;
 import io.quorate.v1.Topic;
@@ -56,6 +57,7 @@ final class World {
     }
 
     private final TreeMap<Integer, Member> members = new TreeMap<>();
+    private final OldestTransaction.Builder oldest = OldestTransaction.newBuilder();
     private boolean registryIsLed = true;
     private boolean internal;
     private List<Integer> leaving = List.of();
@@ -205,6 +207,12 @@ final class World {
     }
 
     /** The leader, node 2, has committed nothing for this time. Entries up to 110 wait. */
+    World openTransaction(long stableOffset, long highWatermark) {
+        members.values().forEach(member -> member.highWatermark = highWatermark);
+        oldest.setTransactionalId("shop").setOpenMs(600_000).setStableOffset(stableOffset);
+        return this;
+    }
+
     World commitsNothingFor(long millis) {
         members.get(2).uncommittedMillis = millis;
         return this;
@@ -327,6 +335,9 @@ final class World {
                     .setFailure(member.failure);
             if (member.role == ReplicaRole.REPLICA_ROLE_LEADER) {
                 group.addAllFollowers(member.followers.values());
+                if (oldest.getOpenMs() > 0) {
+                    group.setOldestTransaction(oldest);
+                }
             }
             answer.addLocalGroups(group);
         }

@@ -372,7 +372,13 @@ public final class GroupDiagnosis {
     private Optional<OldestTransaction> awaited(GroupPartition at) {
         return !lags(at)
                 ? Optional.empty()
-                : holding.apply(at).filter(oldest -> at.getHighWatermark() - at.getLag() >= oldest.getStableOffset());
+                : holding.apply(at).filter(oldest -> hasReadUpTo(at, oldest.getStableOffset()));
+    }
+
+    /** The lag leaves out large holes. So a group that has only such a hole before the offset lags by exactly the rest of the log. */
+    private static boolean hasReadUpTo(GroupPartition at, long offset) {
+        return Math.max(at.getCommitted(), at.getLowWatermark()) >= offset
+                || at.getLag() == at.getHighWatermark() - offset;
     }
 
     private void addOffsets() {
