@@ -366,9 +366,10 @@ class PartitionQueueTest {
         assertTrue(queue.settle(has(queue.lock(9), 0), Action.ACCEPT));
         assertFalse(queue.settle(old, Action.ACCEPT));
         queue.append(plain("new", "new"));
-        queue.reset(3, generation);
+        long end = VirtualCluster.marks(queue.leader(), PARTITION).highWatermark();
+        queue.reset(end, generation);
         cluster.poll("the reset", () -> queue.figures().epoch() == 2);
-        has(queue.lock(9), 1, 2);
+        has(queue.lock(9), end - 2, end - 1);
     }
 
     @Test
