@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorate.cli.Main;
 import io.quorate.cli.base.CliContext;
 import io.quorate.cli.output.Terminal;
+import io.quorate.client.ClientMetrics;
 import io.quorate.client.LogRecord;
 import io.quorate.client.Producer;
 import io.quorate.client.ProducerConfig;
@@ -24,6 +25,7 @@ import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer;
 import io.quorate.client.consumer.ConsumerConfig;
 import io.quorate.client.consumer.GroupConsumer;
+import io.quorate.client.consumer.Progress;
 import io.quorate.client.consumer.StoredCheckpoint;
 import io.quorate.client.consumer.TopicPartition;
 import io.quorate.logstore.Journal;
@@ -50,6 +52,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -365,6 +368,33 @@ class RestoredHistoryTest {
         assertEquals(6, client.admin().tail(TOPIC, 0).recordsBetween(0, Long.MAX_VALUE));
         String summaries = get("/v1/summaries/partitions?topic=orders").body();
         assertTrue(summaries.contains("\"records\":\"6\""), summaries);
+    }
+
+    @Test
+    @DisplayName("the lag of a consumer before the hole leaves it out, and so does the lag in a reader's metrics")
+    void lags() {
+        try (Consumer behind = client.consumer(TOPIC, ConsumerConfig.DEFAULT)) {
+            // The records of a poll count as processed only at the next one.
+            take(1, () -> behind.poll(POLL));
+            Progress progress = behind.progress().get(ORDERS);
+
+            assertEquals(OptionalLong.of(6 - progress.position().orElseThrow()), progress.lag());
+        }
+        CompletableFuture<Long> reported = new CompletableFuture<>();
+        ClientMetrics metrics = new ClientMetrics() {
+            @Override
+            public void onRead(String topic, int partition, int records, long bytes, long lagRecords) {
+                reported.complete(records + lagRecords);
+            }
+        };
+        try (QuorateClient measured =
+                        QuorateClient.connect(cluster.clientConfig().withMetrics(metrics));
+                Reader first =
+                        measured.reader(TOPIC, 0, ReaderConfig.fromStart().withUntilOffset(2))) {
+            take(2, () -> first.poll(POLL));
+
+            assertEquals(6, reported.join());
+        }
     }
 
     private static void assertToldOfChange(Supplier<List<?>> poll) {

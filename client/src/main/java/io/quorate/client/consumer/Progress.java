@@ -15,16 +15,28 @@ import java.util.OptionalLong;
  * @param staleness     the age of the newest report whose end the position has reached; empty if there is none. Nodes
  *                      report an idle partition every two seconds
  * @param trouble       the reason why the partition cannot be read at the moment
+ * @param lag           the number of records that are not processed yet; empty if unknown. Compacted and aborted ones
+ *                      count too, but the hole that a restore or a recovery has left does not
  */
 public record Progress(
         OptionalLong position,
         OptionalLong highWatermark,
         Optional<Duration> staleness,
-        Optional<QuorateException> trouble) {
-    /** The number of records that are not processed yet, with compacted and aborted ones among them; empty if unknown. */
-    public OptionalLong lag() {
-        return position.isPresent() && highWatermark.isPresent()
-                ? OptionalLong.of(Math.max(0, highWatermark.getAsLong() - position.getAsLong()))
-                : OptionalLong.empty();
+        Optional<QuorateException> trouble,
+        OptionalLong lag) {
+    /** The progress in a partition without large holes. */
+    public Progress(
+            OptionalLong position,
+            OptionalLong highWatermark,
+            Optional<Duration> staleness,
+            Optional<QuorateException> trouble) {
+        this(
+                position,
+                highWatermark,
+                staleness,
+                trouble,
+                position.isPresent() && highWatermark.isPresent()
+                        ? OptionalLong.of(Math.max(0, highWatermark.getAsLong() - position.getAsLong()))
+                        : OptionalLong.empty());
     }
 }

@@ -5,6 +5,7 @@ import io.quorate.client.QuorateException;
 import io.quorate.client.QuorateException.Kind;
 import io.quorate.client.consumer.Progress;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.reader.KnownHoles;
 import io.quorate.client.internal.sends.Sends;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -56,6 +57,9 @@ public final class Claim {
     private volatile boolean deleted;
     private Optional<QuorateException> trouble = Optional.empty();
     private OptionalLong stableOffset = OptionalLong.empty();
+    /** From the report with the highest end. */
+    private KnownHoles holes = KnownHoles.NONE;
+
     private long delivered = NONE;
     private long processed = NONE;
     private long pinned = NONE;
@@ -336,8 +340,11 @@ public final class Claim {
         onProcessed();
     }
 
-    synchronized void onReport(long highWatermark, long nowNanos) {
+    synchronized void onReport(long highWatermark, KnownHoles holesBelow, long nowNanos) {
         trouble = Optional.empty();
+        if (highWatermark >= freshness.highWatermark().orElse(0)) {
+            holes = holesBelow;
+        }
         freshness.report(highWatermark, nowNanos);
     }
 
@@ -363,10 +370,14 @@ public final class Claim {
 
     synchronized Progress progress(long nowNanos) {
         freshness.reach(processed);
+        OptionalLong end = freshness.highWatermark();
         return new Progress(
                 processed == NONE ? OptionalLong.empty() : OptionalLong.of(processed),
-                freshness.highWatermark(),
+                end,
                 freshness.staleness(nowNanos),
-                trouble);
+                trouble,
+                processed == NONE || end.isEmpty()
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(holes.recordsBetween(processed, end.getAsLong())));
     }
 }

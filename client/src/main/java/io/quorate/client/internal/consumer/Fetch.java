@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReaderConfig.Position;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.reader.KnownHoles;
 import io.quorate.client.internal.reader.PartitionFeed;
 import io.quorate.client.internal.reader.ReadStart;
 import io.quorate.client.internal.route.ReadSource;
@@ -103,9 +104,9 @@ final class Fetch implements PartitionFeed.Listener {
     }
 
     @Override
-    public void onReport(long endOffset) {
+    public void onReport(long endOffset, KnownHoles holes) {
         claim.setStableOffset(feed.map(PartitionFeed::stableOffset).orElse(OptionalLong.empty()));
-        claim.onReport(endOffset, parts.loop().nanoTime());
+        claim.onReport(endOffset, holes, parts.loop().nanoTime());
     }
 
     @Override

@@ -36,7 +36,7 @@ public final class PartitionFeed {
         void onNews();
 
         /** A node has named the end of the log, which for a committed reader is the stable offset. */
-        default void onReport(long endOffset) {}
+        default void onReport(long endOffset, KnownHoles holes) {}
 
         /** A linearizable read has begun, so no earlier report of a higher end holds. A report follows. */
         default void onCurrentEnd(long endOffset) {}

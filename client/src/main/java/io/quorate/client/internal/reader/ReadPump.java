@@ -88,6 +88,8 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     /** The end of the log for this reader, as far as a node has named it. */
     private long endOffset;
 
+    private KnownHoles holes = KnownHoles.NONE;
+
     private boolean paused;
     private boolean ended;
 
@@ -268,7 +270,11 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
             endOffset = namedEnd;
             listener.onCurrentEnd(namedEnd);
         }
-        endOffset = Math.max(endOffset, namedEnd);
+        if (namedEnd >= endOffset) {
+            // A replica that is behind may not know all holes below the end that another has named.
+            endOffset = namedEnd;
+            holes = response.hasLargeHoles() ? new KnownHoles(response.getLargeHoles()) : KnownHoles.NONE;
+        }
         cluster.session()
                 .saw(from.target().groupId(), response.getLowWatermark(), namedEnd, response.getLastGeneration());
         stalenessMillis = response.hasStalenessMs() ? response.getStalenessMs() : stalenessOfLevel();
@@ -307,7 +313,8 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
         prefetch.received(bytes, namedEnd > nextOffset);
         watchNode();
         if (!batches.isEmpty() || hasMoved) {
-            cluster.metrics().onRead(topic, partition, (int) records, bytes, Math.max(0, endOffset - nextOffset));
+            cluster.metrics()
+                    .onRead(topic, partition, (int) records, bytes, holes.recordsBetween(nextOffset, endOffset));
             put(new Item.Chunk(batches, bytes, holesBelow, response.getHoleGeneration()));
         }
     }
@@ -316,7 +323,7 @@ final class ReadPump implements PartitionRoute.Owner, ReadStream.Listener {
     public void onSignOfLife() {
         lastSignNanos = cluster.loop().nanoTime();
         watch.sign();
-        listener.onReport(endOffset);
+        listener.onReport(endOffset, holes);
     }
 
     @Override

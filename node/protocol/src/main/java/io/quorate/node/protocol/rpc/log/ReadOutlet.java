@@ -5,6 +5,7 @@ import io.quorate.node.api.Marks;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.node.door.stream.Decoder;
 import io.quorate.node.door.stream.MissedDeletes;
 import io.quorate.node.door.stream.PartitionRead;
@@ -190,6 +191,7 @@ abstract class ReadOutlet implements PartitionRead.Outlet {
         if (marks.lastGeneration() > 0) {
             response.setLastGeneration(marks.lastGeneration());
         }
+        HolesCodec.encode(marks.largeHoles()).ifPresent(response::setLargeHoles);
         return response.setHighWatermark(marks.highWatermark())
                 .setLowWatermark(marks.lowWatermark())
                 .setGeneration(marks.generation())
