@@ -397,6 +397,15 @@ class RestoredHistoryTest {
         }
     }
 
+    @Test
+    @DisplayName("the records that remain after a page over HTTP leave out the hole")
+    void remainingAfterPage() throws Exception {
+        String page =
+                get(WHOLE_TOPIC + "?maxRecords=1", "Accept", "application/json").body();
+
+        assertTrue(page.contains("\"remainingRecords\":\"5\""), page);
+    }
+
     private static void assertToldOfChange(Supplier<List<?>> poll) {
         assertToldOfChange(poll, 2);
     }

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.http.records;
 
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.TopicSettings;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.node.door.stream.MissedDeletes;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
 import io.quorate.node.protocol.http.exchange.Problem;
@@ -58,6 +60,9 @@ final class ReadPlan {
 
         /** Where the log ends for this reader: at the high-water mark, unless an open transaction holds it back. */
         long stableOffset;
+
+        /** All that lie below the high-water mark. */
+        LargeHoles largeHoles = LargeHoles.NONE;
 
         private boolean mayHaveHoles;
 
@@ -287,6 +292,7 @@ final class ReadPlan {
             cursor.setSweptOffset(range.partition, range.sweptOffset);
         }
         range.mayHaveHoles = marks.getMayHaveHoles();
+        range.largeHoles = HolesCodec.decode(marks.getLargeHoles());
         if (marks.hasSessionToken()) {
             session =
                     Optional.of(session.orElse(SessionToken.EMPTY).merge(SessionToken.parse(marks.getSessionToken())));
@@ -436,11 +442,11 @@ final class ReadPlan {
         return ranges.stream().anyMatch(range -> range.mayHaveHoles) ? OptionalLong.empty() : OptionalLong.of(offsets);
     }
 
-    /** The records after the cursor, as far as they are known. A hole counts until the cursor has passed it. */
+    /** The records after the cursor, as far as they are known. A small hole counts until the cursor has passed it. */
     long recordsAfterCursor() {
         return ranges.stream()
-                .mapToLong(range -> Math.max(
-                        0, range.stableOffset - cursor.position(range.partition).orElseThrow()))
+                .mapToLong(range -> range.largeHoles.recordsBetween(
+                        cursor.position(range.partition).orElseThrow(), range.stableOffset))
                 .sum();
     }
 

@@ -3,6 +3,7 @@ package io.quorate.node.protocol.http.records;
 
 import static java.util.Objects.requireNonNull;
 
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.node.protocol.http.exchange.Backend;
 import io.quorate.node.protocol.http.exchange.Exchange;
 import io.quorate.node.protocol.http.exchange.NodeCalls;
@@ -146,6 +147,7 @@ final class TopicRead {
             if (response.getHighWatermark() > range.highWatermark) {
                 range.highWatermark = response.getHighWatermark();
                 range.highGeneration = response.getLastGeneration();
+                range.largeHoles = HolesCodec.decode(response.getLargeHoles());
             }
         }
     }
