@@ -65,6 +65,16 @@ test('a tail shows each record once, and counts those that it skips in a burst',
   assert.deepEqual(seen, [['4', 5, 0n], ['4', 5, 0n], ['8', 9, 0n], ['599', 600, 0n], ['4999', 1_000, 3_400n]]);
 });
 
+test('a tail does not count a large hole among the records that it skips', async () => {
+  const largeHoles = {holes: [{fromOffset: '7', toOffset: '1000000000'}]};
+  const restored = async request => {
+    const page = await logOf(1_000_002_000)(request);
+    return {...page, partitions: [{...page.partitions[0], largeHoles}]};
+  };
+
+  assert.equal((await advance(await advance(undefined, logOf(5)), restored)).skipped, 1_002n);
+});
+
 test('a tail remembers that a search has left out undecodable records', async () => {
   const clean = await advance(undefined, logOf(5));
   const later = await advance(await advance(clean, logOf(7, {}, '1')), logOf(9));

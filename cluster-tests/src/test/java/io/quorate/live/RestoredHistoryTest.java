@@ -406,6 +406,20 @@ class RestoredHistoryTest {
         assertTrue(page.contains("\"remainingRecords\":\"5\""), page);
     }
 
+    @Test
+    @DisplayName("the totals of a search leave out the hole, in both directions")
+    void searchTotals() throws Exception {
+        for (String direction : List.of("", "&backwards=true")) {
+            for (int limit : List.of(1, 5)) {
+                String page = get("/v1/topics/orders/search?limit=" + limit + direction)
+                        .body();
+
+                assertTrue(page.contains("\"coveredRecords\":\"" + limit + "\""), page);
+                assertTrue(page.contains("\"remainingRecords\":\"" + (6 - limit) + "\""), page);
+            }
+        }
+    }
+
     private static void assertToldOfChange(Supplier<List<?>> poll) {
         assertToldOfChange(poll, 2);
     }

@@ -41,15 +41,22 @@ export async function advance(before, search) {
 function extend(before, {partitions}, records, cursor) {
   const next = new Map(before.next);
   let skipped = before.skipped;
-  for (const {partition, fromOffset, untilOffset} of partitions.filter(each => each.reached)) {
+  for (const covered of partitions.filter(each => each.reached)) {
+    const {partition, fromOffset, untilOffset} = covered;
     const expected = next.get(partition) ?? BigInt(fromOffset);
-    skipped += BigInt(fromOffset) > expected ? BigInt(fromOffset) - expected : 0n;
+    skipped += recordsBetween(covered, expected, BigInt(fromOffset));
     next.set(partition, BigInt(untilOffset) > expected ? BigInt(untilOffset) : expected);
   }
   const fresh = records.filter(({partition, offset}) => BigInt(offset) >= (before.next.get(partition) ?? 0n));
   const positioned = partitions.every(each => each.reached);
   const undecodable = before.undecodable || partitions.some(each => each.undecodableRecords !== '0');
   return {records: withinLimits([...fresh, ...before.records]), skipped, undecodable, cursor: positioned ? cursor : '', partitions, next};
+}
+
+/** Counts the offsets in a range that are in no large hole. @param {Api['PartitionCoverage']} partition @param {bigint} from @param {bigint} to */
+export function recordsBetween({largeHoles}, from, to) {
+  const within = (/** @type {string} */ offset) => (BigInt(offset) < from ? from : BigInt(offset) > to ? to : BigInt(offset));
+  return to <= from ? 0n : (largeHoles?.holes ?? []).reduce((left, hole) => left - (within(hole.toOffset) - within(hole.fromOffset)), to - from);
 }
 
 /** @param {Api['TopicRecord'][]} records the newest first */

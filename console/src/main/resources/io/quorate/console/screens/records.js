@@ -5,7 +5,7 @@ import {count, plural, sentence} from '../core/format.js';
 import {html, nothing, verbatim} from '../core/html.js';
 import {isPaused, latest, load, query, refresh} from '../core/query.js';
 import {go, link, linkWith, param} from '../core/router.js';
-import {advance, FIRST_ROWS, TAIL_ROWS} from '../core/tail.js';
+import {advance, FIRST_ROWS, recordsBetween, TAIL_ROWS} from '../core/tail.js';
 import {atLeast, sizeOf} from '../ui/health.js';
 import {icon} from '../ui/icons.js';
 import {choices, command, heading, notice, panel, status, tag, topicLink} from '../ui/parts.js';
@@ -162,8 +162,8 @@ function page(search, from) {
   return loaded(source, answer => {
     const rows = back ? answer.records.toReversed() : answer.records;
     const reached = answer.partitions.filter(each => each.reached);
-    const older = reached.reduce((sum, each) => sum + BigInt(each.fromOffset) - BigInt(each.lowWatermark), 0n);
-    const newer = reached.map(each => BigInt(each.stableOffset ?? each.highWatermark) - BigInt(each.untilOffset)).reduce((sum, left) => (left > 0n ? sum + left : sum), 0n);
+    const older = reached.reduce((sum, each) => sum + recordsBetween(each, BigInt(each.lowWatermark), BigInt(each.fromOffset)), 0n);
+    const newer = reached.reduce((sum, each) => sum + recordsBetween(each, BigInt(each.untilOffset), BigInt(each.stableOffset ?? each.highWatermark)), 0n);
     const total = older + newer + BigInt(answer.coveredRecords);
     const behind = (request.backwards ? newer : older) > 0n && linkWith({cursor: answer.startCursor, back: !back, record: ''});
     const ahead = !answer.complete && linkWith({cursor: answer.cursor, back, record: ''});

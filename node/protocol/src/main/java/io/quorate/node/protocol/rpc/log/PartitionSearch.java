@@ -11,6 +11,7 @@ import io.quorate.node.api.Result;
 import io.quorate.node.api.Slice;
 import io.quorate.node.api.StoredBatch;
 import io.quorate.node.api.TopicPartition;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.node.door.Door;
 import io.quorate.node.door.access.Grant;
 import io.quorate.node.door.stream.Decoder;
@@ -160,6 +161,7 @@ final class PartitionSearch implements PartitionRead.Outlet, Decoder {
                 .setHighWatermark(marks.highWatermark())
                 .setMayHaveHoles(ReadRequests.mayHaveHoles(marks, query.committed()));
         ReadRequests.stableOffset(marks, query.committed()).ifPresent(coverage::setStableOffset);
+        HolesCodec.encode(marks.largeHoles()).ifPresent(coverage::setLargeHoles);
         if (isDone()) {
             stop();
         } else if (query.backwards()) {

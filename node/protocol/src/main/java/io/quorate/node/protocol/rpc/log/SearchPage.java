@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.protocol.rpc.log;
 
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
+import io.quorate.node.cluster.report.HolesCodec;
 import io.quorate.node.protocol.rpc.ErrorMapping;
 import io.quorate.node.protocol.rpc.TopicCursor;
 import io.quorate.node.protocol.rpc.log.PartitionSearch.Found;
@@ -120,12 +122,11 @@ final class SearchPage {
                 long until = coverage.getUntilOffset();
                 before.set(coverage.getPartition(), query.backwards() ? until : from);
                 after.set(coverage.getPartition(), query.backwards() ? from : until);
-                covered += until - from;
-                remaining += Math.max(
-                        0,
-                        query.backwards()
-                                ? from - coverage.getLowWatermark()
-                                : PartitionSearch.endOf(coverage) - until);
+                LargeHoles holes = HolesCodec.decode(coverage.getLargeHoles());
+                covered += holes.recordsBetween(from, until);
+                remaining += query.backwards()
+                        ? holes.recordsBetween(coverage.getLowWatermark(), from)
+                        : holes.recordsBetween(until, PartitionSearch.endOf(coverage));
             }
         }
         return new Result.Ok<>(response.addAllRecords(matches.toList())
