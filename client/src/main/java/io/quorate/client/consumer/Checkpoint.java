@@ -23,11 +23,12 @@ public record Checkpoint(TopicPartition partition, long groupId, long nextOffset
     }
 
     /**
-     * Whether the record lies before this checkpoint. No record of a later topic with the same name does. A topic and its copy in
-     * a linked cluster count as one, if a consumer has delivered the record.
+     * Whether the record lies before this checkpoint. A topic and its copy in a linked cluster count as one, if a consumer has
+     * delivered the record.
      *
-     * @throws IllegalStateException if the record has a lower group id. Its topic may be a deleted one, but also a restored
-     *     one or one of another cluster, whose records are new
+     * @throws IllegalStateException if the record has another group id. With a higher one, its topic may be a new one, but also
+     *     this one after a restore. With a lower one, it may be a deleted one, but also one whose records are new. The message
+     *     says how to mend the checkpoint
      */
     public boolean covers(ConsumedRecord record) {
         if (!partition.equals(record.partition())) {
@@ -43,7 +44,7 @@ public record Checkpoint(TopicPartition partition, long groupId, long nextOffset
                             + "; if the checkpoint is from a copy of this topic in another cluster, set its group id and generation"
                             + " to 0. If a restore has brought back an earlier topic, delete the checkpoint. If the topic was just created again, open a new consumer");
         }
-        return false;
+        throw CheckpointException.ofEarlierTopic(partition, groupId, nextOffset, record.groupId());
     }
 
     boolean isOfLinkedCluster(ConsumedRecord record) {

@@ -59,7 +59,10 @@ public sealed interface Gap {
 
     /**
      * The topic was deleted and created again, or a restore has replaced the partition. The consumer goes on at offset 0
-     * of the new one.
+     * of the new one, so it delivers the records of a restored topic again.
+     *
+     * <p>If a {@linkplain ConsumerConfig#withCheckpoints stored checkpoint} is of the deleted topic, accepting the gap is not
+     * enough. The consumer throws until that checkpoint is mended or deleted, or the application seeks.
      *
      * @param firstOffset the position in the deleted topic; 0 if this consumer had none
      */
@@ -71,7 +74,8 @@ public sealed interface Gap {
 
         @Override
         public String describe() {
-            return "the topic of " + partition + " was deleted and created again, and its earlier records are gone";
+            return "the topic of " + partition
+                    + " was deleted and then created again or restored, so offset 0 has either a new record or a repeated one";
         }
     }
 }

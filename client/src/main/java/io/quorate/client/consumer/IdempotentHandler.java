@@ -23,6 +23,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * reset forwards, which looks the same, {@linkplain Consumer#seek seek} to the offset that the exception names.
  * Thread-safe if the store and the effect are.
  *
+ * <p>It throws at a checkpoint of a deleted topic, because the topic that has the name now may be a restored one, whose records
+ * are applied. The exception says how to mend the checkpoint.
+ *
  * <p>After a {@linkplain Origin#afterChangedHistory changed history}, new records have offsets before the checkpoint.
  * The handler applies them if their generation is above the checkpoint's. It knows that one if the store keeps
  * {@linkplain StoredCheckpoint generations}, or if it has stored the checkpoint itself. Otherwise it throws.
@@ -96,10 +99,9 @@ public final class IdempotentHandler<T> implements Consumer.Handler<List<Consume
 
     /** Other holes are the application's choice: it has accepted a gap, has sought, or has left records out. */
     private void checkNoHole(Optional<Checkpoint> stored, long known, ConsumedRecord next) {
-        Optional<Checkpoint> ofTopic = stored.filter(at -> at.groupId() == 0 || at.groupId() == next.groupId());
-        long offset = ofTopic.map(Checkpoint::nextOffset).orElse(0L);
+        long offset = stored.map(Checkpoint::nextOffset).orElse(0L);
         // An empty store lacks nothing at the group's start.
-        boolean isNew = ofTopic.isEmpty() && next.origin().mayBeStart();
+        boolean isNew = stored.isEmpty() && next.origin().mayBeStart();
         long expected = isNew ? known : Math.max(known, next.origin().offset());
         if (offset >= Math.min(expected, next.offset())) {
             return;

@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -207,15 +208,21 @@ class ConsumerTest extends ConsumerFixture {
     }
 
     @Test
-    @DisplayName("begins at stored checkpoints, and reports one of a deleted topic as a gap")
+    @DisplayName(
+            "begins at stored checkpoints, and reports one of a deleted topic as a gap, whose handler may delete it")
     void checkpoints() {
         cluster.recreate(1, 9, 2);
         append(0, 3);
         append(1, 1);
-        CheckpointSource stored = partition -> Optional.of(new Checkpoint(partition, partition.partition() + 1L, 2));
+        Map<TopicPartition, Checkpoint> rows =
+                new HashMap<>(Map.of(FIRST, new Checkpoint(FIRST, 1, 2), SECOND, new Checkpoint(SECOND, 2, 2)));
+        CheckpointSource stored = partition -> Optional.ofNullable(rows.get(partition));
 
         Consumer consumer =
-                client.consumer(TOPIC, config.withCheckpoints(stored).withGapHandler(gaps::add));
+                client.consumer(TOPIC, config.withCheckpoints(stored).withGapHandler(gap -> {
+                    gaps.add(gap);
+                    rows.remove(gap.partition());
+                }));
 
         assertEquals("0@2 1@0", read(consumer, 2));
         assertEquals(List.of(new Gap.Recreated(SECOND, 2)), gaps);

@@ -278,10 +278,14 @@ class IdempotentHandlerTest {
     }
 
     @Test
-    @DisplayName("applies the records of a recreated topic, and no more of the deleted one")
+    @DisplayName("applies the records of a recreated topic only after the cure, and no more of the deleted one")
     void recreated() throws Exception {
         handler.handle(records(1, 5, 6));
 
+        String told = assertThrows(IllegalStateException.class, () -> handler.handle(records(2, 0, 1)))
+                .getMessage();
+        assertTrue(told.contains("set the checkpoint's group id to 2, and its offset and generation to 0"), told);
+        execute("UPDATE quorate_checkpoints SET group_id = 2, next_offset = 0, last_generation = 0");
         handler.handle(records(2, 0, 1));
         assertThrows(IllegalStateException.class, () -> handler.handle(records(1, 6, 7)));
 

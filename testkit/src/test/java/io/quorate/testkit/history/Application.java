@@ -375,6 +375,9 @@ final class Application {
         return thrown instanceof Shutdown
                 || (thrown instanceof IllegalStateException && mayBeAhead && message.contains("skipped on purpose"))
                 || (thrown instanceof IllegalStateException && message.contains("the topic was just created again"))
+                || (thrown instanceof IllegalStateException
+                        && once.isPresent()
+                        && message.contains("If the topic was created anew"))
                 || (thrown instanceof IllegalStateException && ending && message.endsWith("has been closed"))
                 || (thrown instanceof IllegalStateException && storesOutOfOrder && message.contains("withCheckpoints"));
     }

@@ -5,6 +5,7 @@ import io.quorate.client.consumer.Checkpoint;
 import io.quorate.client.consumer.CheckpointStore;
 import io.quorate.client.consumer.ConsumedRecord;
 import io.quorate.client.consumer.Consumer.Handler;
+import io.quorate.client.consumer.Gap;
 import io.quorate.client.consumer.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,6 +17,8 @@ import java.util.Optional;
 final class Database implements CheckpointStore<List<ConsumedRecord>> {
     private final Ledger ledger;
     private final Map<TopicPartition, Checkpoint> checkpoints = new HashMap<>();
+    /** The group ids of the partitions that were created last. */
+    private final Map<TopicPartition, Long> groupIds = new HashMap<>();
 
     Database(Ledger ledger) {
         this.ledger = ledger;
@@ -24,6 +27,20 @@ final class Database implements CheckpointStore<List<ConsumedRecord>> {
     @Override
     public synchronized Optional<Checkpoint> load(TopicPartition partition) {
         return Optional.ofNullable(checkpoints.get(partition));
+    }
+
+    synchronized void onCreated(TopicPartition partition, long groupId) {
+        groupIds.put(partition, groupId);
+    }
+
+    /** No topic is restored here, so the checkpoint of a deleted topic goes to the start of the new one. */
+    synchronized void onGap(Gap gap) {
+        long groupId = groupIds.getOrDefault(gap.partition(), 0L);
+        if (gap instanceof Gap.Recreated) {
+            checkpoints.computeIfPresent(
+                    gap.partition(),
+                    (partition, stored) -> stored.groupId() < groupId ? new Checkpoint(partition, groupId, 0) : stored);
+        }
     }
 
     synchronized List<Checkpoint> all() {

@@ -373,6 +373,8 @@ final class History implements AutoCloseable {
             TopicPartition partition = new TopicPartition(topic.name(), info.partition());
             ends.putIfAbsent(partition, 0L);
             groupIds.put(partition, info.groupId());
+            groups.forEach(
+                    group -> group.database().ifPresent(database -> database.onCreated(partition, info.groupId())));
         });
     }
 

@@ -63,7 +63,10 @@ record Setup(ConsumerConfig config, Style style, Set<Habit> habits) {
     private static ConsumerConfig basis(Group group) {
         return ConsumerConfig.DEFAULT
                 .withStart(group.start().get())
-                .withGapHandler(group.ledger()::onGap)
+                .withGapHandler(gap -> {
+                    group.ledger().onGap(gap);
+                    group.database().ifPresent(database -> database.onGap(gap));
+                })
                 .withCommitInterval(Duration.ofMillis(20))
                 .withSessionTimeout(Duration.ofSeconds(1));
     }

@@ -44,6 +44,8 @@ final class Cursor {
     private Optional<Fetch> fetch = Optional.empty();
     /** The gap that the application has yet to accept. */
     private Optional<Gap> gap = Optional.empty();
+    /** Runs when the application has accepted that the topic is another one. */
+    private Runnable onRecreated = () -> {};
     /** Where to begin as long as the claim has no offset. */
     private Position start = Position.earliest();
 
@@ -140,7 +142,13 @@ final class Cursor {
     }
 
     /** Begins before a gap. */
-    void beginAt(Gap first) {
+    void beginAt(Gap.Recreated first) {
+        beginAt(first, () -> {});
+    }
+
+    /** @param onAccepted runs after the gap handler, unless that has sought. It may move this cursor, or throw to keep the gap */
+    void beginAt(Gap.Recreated first, Runnable onAccepted) {
+        onRecreated = onAccepted;
         pins = true;
         gap = Optional.of(first);
         askForTurn();
@@ -384,6 +392,9 @@ final class Cursor {
     private void offer(Gap found) {
         if (doubt.isEmpty()) {
             parts.config().gapHandler().onGap(found);
+            if (gap.isPresent() && found instanceof Gap.Recreated) {
+                onRecreated.run();
+            }
         } else if (found.nextOffset() >= doubt.get().checkpoint()) {
             // No record is left before the checkpoint. The rest of the gap is found again from there.
             beginAtCheckpoint(doubt.get().checkpoint(), 0);

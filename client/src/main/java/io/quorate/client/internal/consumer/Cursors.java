@@ -13,6 +13,7 @@ import io.quorate.client.consumer.Gap;
 import io.quorate.client.consumer.PartitionListener;
 import io.quorate.client.consumer.StoredCheckpoint;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.client.internal.checkpoint.CheckpointException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -173,7 +174,7 @@ final class Cursors {
                             claim.partition(), 0, stored.get().checkpoint().nextOffset()),
                     0);
         } else if (stored.isPresent()) {
-            resume(cursor, stored.get().checkpoint(), stored.get().lastGeneration());
+            resumeStored(cursor, stored.get());
         } else if (replays) {
             cursor.seek(parts.config().start());
         } else if (earlier != null && earlier.groupId() < claim.groupId() && start <= 0) {
@@ -192,6 +193,36 @@ final class Cursors {
             cursor.beginAnew(
                     earlier == null ? Position.offset(0) : parts.config().start());
         }
+    }
+
+    private void resumeStored(Cursor cursor, StoredCheckpoint stored) {
+        Checkpoint checkpoint = stored.checkpoint();
+        if (isOfEarlierTopic(checkpoint, cursor.claim())) {
+            cursor.beginAt(
+                    new Gap.Recreated(cursor.claim().partition(), checkpoint.nextOffset()), () -> resumeMended(cursor));
+        } else {
+            resume(cursor, checkpoint, stored.lastGeneration());
+        }
+    }
+
+    /** A gap handler agrees to miss records. That does not allow applying those of a restored topic twice. */
+    private void resumeMended(Cursor cursor) {
+        Claim claim = cursor.claim();
+        parts.config()
+                .checkpoints()
+                .flatMap(source -> source.loadWithGeneration(claim.partition()))
+                .ifPresent(stored -> {
+                    Checkpoint checkpoint = stored.checkpoint();
+                    if (isOfEarlierTopic(checkpoint, claim)) {
+                        throw CheckpointException.ofEarlierTopic(
+                                claim.partition(), checkpoint.groupId(), checkpoint.nextOffset(), claim.groupId());
+                    }
+                    resume(cursor, checkpoint, stored.lastGeneration());
+                });
+    }
+
+    private static boolean isOfEarlierTopic(Checkpoint checkpoint, Claim claim) {
+        return checkpoint.groupId() != 0 && checkpoint.groupId() < claim.groupId();
     }
 
     private static void resume(Cursor cursor, Checkpoint checkpoint, long lastGeneration) {
