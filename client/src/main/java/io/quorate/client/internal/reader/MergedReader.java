@@ -73,7 +73,8 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
         PartitionReader reader =
                 PartitionReader.open(scope, new TopicPartition(topic, partition), config, start, demand, turns::add);
         readers.put(partition, reader);
-        positions.put(partition, start.offset());
+        // The polling thread may have served the new reader already.
+        positions.putIfAbsent(partition, start.offset());
         if (closed) {
             reader.close();
         }
@@ -116,7 +117,7 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
             if (next.isEmpty()) {
                 return List.of();
             }
-            List<ReceivedRecord> records = withinLimit(pollNow(next.get()));
+            List<ReceivedRecord> records = withinLimit(next.get(), pollNow(next.get()));
             if (!records.isEmpty()) {
                 return records;
             }
@@ -160,15 +161,14 @@ public final class MergedReader implements TopicReader, TopicWatch.Observer {
         }
     }
 
-    private List<ReceivedRecord> withinLimit(List<ReceivedRecord> records) {
+    private List<ReceivedRecord> withinLimit(PartitionReader reader, List<ReceivedRecord> records) {
         long left = config.limit() - returned;
         boolean reached = config.limit() > 0 && records.size() >= left;
         List<ReceivedRecord> wanted = reached ? records.subList(0, (int) left) : records;
         returned += wanted.size();
-        if (!wanted.isEmpty()) {
-            ReceivedRecord last = wanted.get(wanted.size() - 1);
-            positions.put(last.partition(), last.offset() + 1);
-        }
+        // The reader's own position also passes the holes after its last record.
+        boolean isCut = wanted.size() < records.size();
+        positions.put(reader.partition(), isCut ? wanted.getLast().offset() + 1 : reader.position());
         if (reached) {
             finished = true;
             stop();

@@ -222,6 +222,10 @@ public final class PartitionReader implements Reader {
                 null);
     }
 
+    int partition() {
+        return partition.partition();
+    }
+
     /** Whether {@link #pollNow} has something to return or to throw. */
     boolean hasNews() {
         return !finished && (closed || lacksKeys() || feed.hasNews());
