@@ -28,6 +28,7 @@ import io.quorate.client.consumer.GroupConsumer;
 import io.quorate.client.consumer.Progress;
 import io.quorate.client.consumer.StoredCheckpoint;
 import io.quorate.client.consumer.TopicPartition;
+import io.quorate.kafka.source.KafkaSources;
 import io.quorate.logstore.Journal;
 import io.quorate.logstore.LogStore;
 import io.quorate.logstore.LogStoreConfig;
@@ -35,6 +36,10 @@ import io.quorate.logstore.StoreIdentity;
 import io.quorate.logstore.WriteBuffer;
 import io.quorate.logstore.io.NioDisk;
 import io.quorate.node.api.Breaks;
+import io.quorate.node.api.LargeHoles;
+import io.quorate.node.api.Result;
+import io.quorate.node.links.source.Source;
+import io.quorate.node.links.source.SourceCalls;
 import io.quorate.raft.log.HardState;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestClusterConfig;
@@ -53,6 +58,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -418,6 +424,34 @@ class RestoredHistoryTest {
                 assertTrue(page.contains("\"remainingRecords\":\"" + (6 - limit) + "\""), page);
             }
         }
+    }
+
+    @Test
+    @DisplayName("a link learns of the hole with the ends of its source")
+    void endsForLink() throws Exception {
+        Path file = Files.writeString(
+                directory.resolve("source.properties"), "bootstrap.servers=" + cluster.kafkaAddress());
+        try (SourceCalls source = new KafkaSources().open(file, "test-source")) {
+            CompletableFuture<Result<SourceCalls.Cluster>> described = new CompletableFuture<>();
+            source.describe(Optional.of(Set.of(TOPIC)), described::complete);
+            SourceCalls.Topic topic = valueOf(described.join()).topics().get(TOPIC);
+            CompletableFuture<Map<SourceCalls.Partition, Result<SourceCalls.Ends>>> ends = new CompletableFuture<>();
+
+            source.findEnds(Source.targetsOf(topic).toList(), ends::complete);
+
+            assertEquals(
+                    List.of(new LargeHoles.Hole(2, firstNew)),
+                    valueOf(Source.answerFor(new SourceCalls.Partition(TOPIC, 0), ends.join()))
+                            .largeHoles()
+                            .holes());
+        }
+    }
+
+    private static <T> T valueOf(Result<T> result) {
+        if (result instanceof Result.Ok<T> ok) {
+            return ok.value();
+        }
+        throw new AssertionError(result.toString());
     }
 
     private static void assertToldOfChange(Supplier<List<?>> poll) {

@@ -2,6 +2,7 @@
 package io.quorate.kafka.fetch;
 
 import io.quorate.kafka.topics.Brokers;
+import io.quorate.kafka.wire.LinkTag;
 import io.quorate.kafka.wire.Request;
 import io.quorate.kafka.wire.Steps;
 import io.quorate.node.api.Marks;
@@ -44,6 +45,7 @@ final class ListOffsets {
     private static final List<Integer> FIRST_VERSIONS = List.of(0, 0, 7, 8, 9, 11);
 
     private static final int FIRST_VERSION_WITH_EPOCH = 4;
+    private static final int FIRST_VERSION_WITH_TAGS = 6;
 
     private final FetchContext context;
 
@@ -157,6 +159,10 @@ final class ListOffsets {
             if (asked.currentLeaderEpoch() > marks.generation()) {
                 fail(Errors.UNKNOWN_LEADER_EPOCH);
             } else if (time == LATEST) {
+                if (whole.request.clientId().equals(LinkTag.CLIENT_ID)
+                        && whole.request.version() >= FIRST_VERSION_WITH_TAGS) {
+                    LinkTag.addHoles(answer, marks.largeHoles());
+                }
                 succeed(marks.endOffset(committed), -1, marks.generation());
             } else if (time == EARLIEST || time == EARLIEST_LOCAL) {
                 succeed(marks.lowWatermark(), -1, -1);

@@ -4,6 +4,8 @@ package io.quorate.kafka.source;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.quorate.kafka.source.Connections.Kind;
+import io.quorate.kafka.wire.LinkTag;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Refusal.Reason;
 import io.quorate.node.api.Result;
@@ -65,6 +67,8 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
         T read(Target target);
     }
 
+    private record Listed(long offset, LargeHoles largeHoles) {}
+
     CompletableFuture<Map<Partition, Result<Ends>>> findEnds(List<Target> targets) {
         return askLeaders(targets, some -> listOffsets(
                         some, ListOffsetsRequest.EARLIEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED)
@@ -73,8 +77,12 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
                         (start, stable) -> listOffsets(
                                         some, ListOffsetsRequest.LATEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED)
                                 .<Rows<Ends>>thenApply(end ->
-                                        target -> new Ends(start.read(target), stable.read(target), end.read(target))))
+                                        target -> endsOf(start.read(target), stable.read(target), end.read(target))))
                 .thenCompose(ends -> ends));
+    }
+
+    private static Ends endsOf(Listed start, Listed stable, Listed end) {
+        return new Ends(start.offset(), stable.offset(), end.offset(), end.largeHoles());
     }
 
     /** Fails unless each broker still leads its targets, in their epochs. */
@@ -90,7 +98,8 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
                 });
     }
 
-    private CompletableFuture<Rows<Long>> listOffsets(List<Target> targets, long timestamp, IsolationLevel isolation) {
+    private CompletableFuture<Rows<Listed>> listOffsets(
+            List<Target> targets, long timestamp, IsolationLevel isolation) {
         Map<String, ListOffsetsTopic> topics = new LinkedHashMap<>();
         for (Target target : targets) {
             topics.computeIfAbsent(target.partition().topic(), name -> new ListOffsetsTopic().setName(name))
@@ -109,7 +118,7 @@ record PartitionCalls(Connections connections, KnownBrokers brokers, long deadli
             return target -> {
                 ListOffsetsPartitionResponse row = present(rows.get(target.partition()), target);
                 check(row.errorCode(), "Describe", target);
-                return known(row.offset(), target);
+                return new Listed(known(row.offset(), target), LinkTag.holesIn(row));
             };
         });
     }

@@ -93,7 +93,7 @@ public final class LinkPlan {
             Partition partition = new Partition(topic.name(), number);
             Source.answerFor(partition, ends)
                     .ifOkOrElse(
-                            found -> row.setOffsets(row.getOffsets() + found.highWatermark() - found.startOffset()),
+                            found -> row.setOffsets(row.getOffsets() + found.offsetsFrom(0)),
                             refusal -> note(partition, refusal));
         }
     }

@@ -242,7 +242,7 @@ final class LinkStatus {
                 if (ends == null) {
                     return OptionalLong.empty();
                 }
-                sum += Math.max(0, ends.highWatermark() - Math.max(ends.startOffset(), copy.nextOffset()));
+                sum += ends.offsetsFrom(copy.nextOffset());
             }
         }
         return OptionalLong.of(sum);

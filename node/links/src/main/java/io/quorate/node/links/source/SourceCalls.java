@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 package io.quorate.node.links.source;
 
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.Result;
 import io.quorate.node.replication.link.LinkStep;
@@ -69,8 +70,20 @@ public interface SourceCalls extends AutoCloseable {
     /** @param topics by name. A topic that was asked for is missing only if the source has said that it does not exist */
     record Cluster(String id, Map<String, Topic> topics) {}
 
-    /** @param stableOffset no record before it belongs to an open transaction */
-    record Ends(long startOffset, long stableOffset, long highWatermark) {}
+    /**
+     * @param stableOffset no record before it belongs to an open transaction
+     * @param largeHoles only a Quorate has some, and only {@link #findEnds} must tell them
+     */
+    record Ends(long startOffset, long stableOffset, long highWatermark, LargeHoles largeHoles) {
+        public Ends(long startOffset, long stableOffset, long highWatermark) {
+            this(startOffset, stableOffset, highWatermark, LargeHoles.NONE);
+        }
+
+        /** Counts the kept offsets from this one on, without the large holes. */
+        public long offsetsFrom(long offset) {
+            return largeHoles.recordsBetween(Math.max(startOffset, offset), highWatermark);
+        }
+    }
 
     /** @param epoch the highest one of the source that is not above the one that was asked for; negative if it has none */
     record EpochEnd(int epoch, long endOffset) {}

@@ -205,7 +205,7 @@ public final class QuorateSource implements SourceCalls {
     }
 
     private static Ends endsOf(Marks marks) {
-        return new Ends(marks.lowWatermark(), marks.stableOffset(), marks.highWatermark());
+        return new Ends(marks.lowWatermark(), marks.stableOffset(), marks.highWatermark(), marks.largeHoles());
     }
 
     @Override
