@@ -206,6 +206,11 @@ final class HostedPartition implements HostedReplica {
     }
 
     @Override
+    public boolean prepareForNewMembers() {
+        return partition.proposeHole();
+    }
+
+    @Override
     public TierStatus tier() {
         return keeper == null ? TierStatus.NONE : keeper.tierStatus();
     }

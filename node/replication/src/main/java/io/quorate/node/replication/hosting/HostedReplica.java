@@ -69,6 +69,11 @@ public interface HostedReplica extends ArchivedReplica {
         return LargeHoles.NONE;
     }
 
+    /** Proposes what a leader must have in its log before it changes the members. Returns false if that must wait. */
+    default boolean prepareForNewMembers() {
+        return true;
+    }
+
     default TierStatus tier() {
         return TierStatus.NONE;
     }

@@ -94,7 +94,7 @@ final class ReplicaSlot {
         }
         if (leading.get().peers().hasSettledOn(wanted.target())) {
             settled.onSettled(wanted.name().groupId(), wanted.placement());
-        } else {
+        } else if (replica().orElseThrow().prepareForNewMembers()) {
             leading.get().peers().changeMembership(wanted.target());
         }
     }

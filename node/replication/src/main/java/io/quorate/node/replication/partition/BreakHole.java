@@ -23,6 +23,9 @@ import io.quorate.wire.Holes;
  *
  * <p>Each new leader decides once, before it takes an append. The hole is due if no entry with offsets follows the newest break.
  * The command lets a later leader finish it. A partition that follows a link gets no hole, because its offsets are the source's.
+ *
+ * <p>A node that joins after the break does not know what was lost. It need not: a leader proposes the hole before it changes the
+ * members, so a log that makes the new node a voter has the command too.
  */
 final class BreakHole {
     private final PartitionReplica partition;

@@ -181,6 +181,11 @@ public final class PartitionReplica implements ReplicaListener {
         return records;
     }
 
+    /** Returns false while a part of the {@linkplain BreakHole hole after a break} is not proposed. */
+    public boolean proposeHole() {
+        return replica.answer(() -> !hole.proposeRest(), () -> false);
+    }
+
     public Marks marks() {
         return new Marks(
                 records.startOffset(),

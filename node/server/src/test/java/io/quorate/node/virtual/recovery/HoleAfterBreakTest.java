@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
+import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.Slice;
@@ -17,7 +18,9 @@ import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
 import io.quorate.node.virtual.WorkedQueue;
+import io.quorate.raft.log.EntryType;
 import io.quorate.raft.message.AppendRequest;
+import io.quorate.raft.message.VoteRequest;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
@@ -106,6 +109,42 @@ class HoleAfterBreakTest {
 
         assertTrue(cluster.append(orders, plain("new")).baseOffset > 1_000_000_000);
         assertEquals(3, VirtualCluster.marks(cluster.leader(orders), orders).recordsFrom(0));
+    }
+
+    @Test
+    @DisplayName(
+            "is in the log of a node that has joined since before it can lead, although that node knows of no loss")
+    void joinedNodeLeads() {
+        long groupId = marks().groupId();
+        List<SimulatedDisk> backup = operator.backUp();
+        operator.stopAll();
+        cluster.node(3).loseDisk();
+        for (int node : List.of(1, 2)) {
+            cluster.node(node).restore(backup.get(node - 1).copy(node));
+            cluster.node(node).adoptWithout(List.of(3));
+        }
+        cluster.network()
+                .drop((_, message) -> message instanceof PeerMessage.ForGroup sent
+                        && sent.groupId() == groupId
+                        && sent.message() instanceof AppendRequest append
+                        && append.entries().stream().anyMatch(entry -> entry.type() == EntryType.COMMAND));
+        cluster.all().forEach(VirtualNode::start);
+        cluster.run(10_000);
+        cluster.change(new ClusterChange.ReadmitNode(3)).value();
+        cluster.run(10_000);
+        cluster.network().drop((_, _) -> false);
+        cluster.run(10_000);
+
+        List.of(1, 2).forEach(node -> cluster.node(node).kill());
+        cluster.network()
+                .drop((from, message) -> from.value() != 3
+                        && message instanceof PeerMessage.ForGroup sent
+                        && sent.groupId() == groupId
+                        && sent.message() instanceof VoteRequest);
+        List.of(1, 2).forEach(node -> cluster.node(node).start());
+
+        assertTrue(cluster.append(orders, plain("new")).baseOffset > 1_000_000_000);
+        assertEquals(cluster.node(3), cluster.leader(orders));
     }
 
     @Test
