@@ -9,6 +9,7 @@ import io.quorate.node.api.ClusterChange;
 import io.quorate.node.api.ClusterView.GroupView;
 import io.quorate.node.api.ClusterView.PartitionView;
 import io.quorate.node.api.Freshness;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.LostRecords;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
@@ -70,6 +71,9 @@ class LostEntryTest {
 
     private final VirtualCluster cluster = VirtualCluster.started(NODES.length);
     private final VirtualRecovery operator = new VirtualRecovery(cluster);
+
+    /** Whether a plan could not vouch for the end of the log. Only then do new records follow a hole. */
+    private boolean mayLackRecords;
 
     static Stream<Arguments> everyPlace() {
         return Stream.of(History.values()).flatMap(history -> {
@@ -240,10 +244,19 @@ class LostEntryTest {
     private void assertServes(List<StoredBatch> before) {
         awaitPlaced();
         long end = before.get(before.size() - 1).nextOffset();
-        assertEquals(end, append("last"));
+        long next = append("last");
+        if (mayLackRecords) {
+            assertEquals(
+                    List.of(new LargeHoles.Hole(end, next)),
+                    VirtualCluster.marks(cluster.leader(ORDERS), ORDERS)
+                            .largeHoles()
+                            .holes());
+        } else {
+            assertEquals(end, next);
+        }
         cluster.run(3_000);
         List<StoredBatch> committed = read(holders().get(0), true);
-        assertEquals(end, committed.get(committed.size() - 1).baseOffset(), "no transaction stays open");
+        assertEquals(next, committed.get(committed.size() - 1).baseOffset(), "no transaction stays open");
         for (VirtualNode node : holders()) {
             List<StoredBatch> after = read(node, false);
             long markers = after.stream().filter(LossMarker::isOne).count();
@@ -268,7 +281,11 @@ class LostEntryTest {
 
     private void recover() {
         operator.stopAll();
-        operator.recover(operator.planFrom(NODES), NODES);
+        Plan plan = operator.planFrom(NODES);
+        mayLackRecords = plan.groups().stream()
+                .anyMatch(group ->
+                        group.name().topic().equals(ORDERS.topic()) && group.verdict() != Plan.Verdict.COMPLETE);
+        operator.recover(plan, NODES);
     }
 
     private void write(History history) {
