@@ -14,6 +14,7 @@ import io.quorate.logstore.io.DiskFile;
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ArchiveTrouble;
 import io.quorate.node.api.ClusterView;
+import io.quorate.node.api.QueueSetting;
 import io.quorate.node.api.Refusal;
 import io.quorate.node.api.TopicPartition;
 import io.quorate.node.api.TopicSetting;
@@ -96,7 +97,7 @@ class EndlessLoadTest {
         TRIMMED,
         /** A queue works it off, and {@code retention.queues} deletes the finished records. */
         WORKED,
-        /** It has a queue whose worker holds one record, and never finishes it. */
+        /** Its queue has opted out of holding records. A worker has locked one, and never finishes it. */
         SIZED_STUCK,
         TABLE,
         TABLES,
@@ -201,6 +202,9 @@ class EndlessLoadTest {
         cluster.awaitLastingLeaders();
         if (kind == Kind.WORKED || kind == Kind.SIZED_STUCK) {
             queue = new WorkedQueue(cluster, QUEUE, new TopicPartition(TOPIC, 0)).created();
+        }
+        if (kind == Kind.SIZED_STUCK) {
+            queue.set(QueueSetting.HOLD_RECORDS, "false").value();
         }
         if (bound == Bound.DISK) {
             cluster.all().forEach(node -> node.disk()
@@ -391,6 +395,16 @@ class EndlessLoadTest {
         cluster.run(cluster.housekeepingMillis + 3 * UsageMeter.TICK_MILLIS);
 
         assertNull(write(BATCHES / 2));
+    }
+
+    @Test
+    @DisplayName("a stuck queue that holds its records makes the namespace refuse, and retention deletes nothing")
+    void stuckQueueHolds() {
+        start(Bound.NAMESPACE, Kind.SIZED_STUCK, Bucket.NONE, 1);
+        queue.set(QueueSetting.HOLD_RECORDS, "").value();
+
+        assertEquals(Refusal.Reason.DISK_FULL, write(BATCHES).reason());
+        assertEquals(0, lowWatermark());
     }
 
     @Test
