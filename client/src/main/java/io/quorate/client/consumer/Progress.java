@@ -23,20 +23,4 @@ public record Progress(
         OptionalLong highWatermark,
         Optional<Duration> staleness,
         Optional<QuorateException> trouble,
-        OptionalLong lag) {
-    /** The progress in a partition without large holes. */
-    public Progress(
-            OptionalLong position,
-            OptionalLong highWatermark,
-            Optional<Duration> staleness,
-            Optional<QuorateException> trouble) {
-        this(
-                position,
-                highWatermark,
-                staleness,
-                trouble,
-                position.isPresent() && highWatermark.isPresent()
-                        ? OptionalLong.of(Math.max(0, highWatermark.getAsLong() - position.getAsLong()))
-                        : OptionalLong.empty());
-    }
-}
+        OptionalLong lag) {}
