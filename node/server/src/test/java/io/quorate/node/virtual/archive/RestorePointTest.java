@@ -72,6 +72,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("tables")
 @DisplayName("The archive, cut at a time,")
 class RestorePointTest {
+    private static final int RECORDS_BEFORE_BREAK = 45;
 
     private static final int TRANSACTIONS = 12;
 
@@ -465,11 +466,11 @@ class RestorePointTest {
         cluster.run(500);
     }
 
-    /** The input goes on from a replica that has 5 of its 25 records. Returns the folder from before that break. */
+    /** The input goes on from a replica that has 5 of its records. Returns the folder from before that break. */
     private Folder breakInput() {
         appendInput(5);
         cluster.node(3).kill();
-        appendInput(20);
+        appendInput(RECORDS_BEFORE_BREAK - 5);
         archived.awaitReceipt();
         Folder before = folder();
         for (VirtualNode node : List.of(cluster.node(1), cluster.node(2))) {
@@ -506,7 +507,7 @@ class RestorePointTest {
         }
         List<Receipt> whole = folder().receipts().stream()
                 .filter(receipt -> cutsOf(at(folder(), receipt.untilMillis()), input.topic())
-                        .anyMatch(cut -> cut.nextOffset() == 25))
+                        .anyMatch(cut -> cut.nextOffset() == RECORDS_BEFORE_BREAK))
                 .toList();
         Receipt last = whole.get(whole.size() - 1);
         assertEquals(List.of(), at(folder(), last.untilMillis()).doubts(true));
@@ -531,10 +532,12 @@ class RestorePointTest {
         }
         cluster.awaitLastingLeaders();
         cluster.run(3_000);
+        long afterHole = VirtualCluster.marks(cluster.leader(input), input).highWatermark();
         appendInput(2);
         long millis = cluster.currentTimeMillis() - 1_000L * seconds;
         cluster.run(3_000);
         appendInput(3);
+        assertTrue(lastIndexOfInput() <= RECORDS_BEFORE_BREAK, "the hole has used up the indexes of the lost records");
         long endMillis = cluster.currentTimeMillis() - 1_000L * seconds;
         cluster.poll("a receipt", () -> folder().untilMillis() > endMillis);
 
@@ -543,7 +546,16 @@ class RestorePointTest {
                 : RestorePoint.find(
                         afterSlowRound(lastOf(before), millis), OptionalLong.empty(), RestorePoint.Workers.ONE);
 
-        assertEquals(7, endOf(point, input));
+        assertEquals(afterHole + 2, endOf(point, input));
+        assertEquals(10, VirtualCluster.marks(cluster.leader(input), input).recordsFrom(0));
+    }
+
+    private long lastIndexOfInput() {
+        return cluster.leader(input).api().view().localGroups().stream()
+                .filter(group -> group.topic().equals(input.topic()))
+                .findFirst()
+                .orElseThrow()
+                .lastIndex();
     }
 
     @Test
