@@ -24,6 +24,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
 import io.quorate.node.api.EventQuery;
+import io.quorate.node.api.Freshness;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.ReadConsistency;
 import io.quorate.node.api.ReadSpec;
@@ -619,6 +620,7 @@ class ClientServicesTest {
                     .setMaxRecords(5)
                     .setFollow(true)
                     .setConsistency(Consistency.CONSISTENCY_LOCAL)
+                    .setCommitted(false)
                     .build());
 
             assertEquals(new TopicPartition("orders", 2, 8), read.partition());
@@ -669,10 +671,15 @@ class ClientServicesTest {
         }
 
         @Test
-        @DisplayName("defaults to the earliest offset, the leader, and no limits")
+        @DisplayName("defaults to the earliest offset, the leader, committed records, and no limits")
         void defaults() {
             assertEquals(
-                    new ReadSpec(new ReadSpec.From.Earliest(), OptionalLong.empty(), 0, false, ReadConsistency.LEADER),
+                    new ReadSpec(
+                            new ReadSpec.From.Earliest(),
+                            OptionalLong.empty(),
+                            0,
+                            false,
+                            Freshness.of(ReadConsistency.LEADER).withCommitted(true)),
                     read(ReadRequest.getDefaultInstance()).spec());
         }
 
