@@ -18,7 +18,7 @@ import (
 // A node sends a sign of life every two seconds.
 const longestSilence = 6 * time.Second
 
-// follow gives each record to handle, once and in order, until an error that another attempt cannot cure.
+// follow gives each record to handle, once and in order, until a lost record or an error that another attempt cannot cure.
 func follow(ctx context.Context, c *cluster, request *pb.ReadRequest, handle func(*pb.ReadRecord) error) error {
 	committed := true
 	request.Follow, request.Plain, request.Committed = true, true, &committed
@@ -53,6 +53,10 @@ func readStream(
 			return nil, errors.New("this node sends no plain records: upgrade it")
 		}
 		for _, record := range response.Records {
+			if isLost(record) {
+				return nil, fmt.Errorf("record %d is lost; to go on after it, give the position %d:%d",
+					record.Offset, request.GroupId, record.Offset+1)
+			}
 			if err := handle(record); err != nil {
 				// Not wrapped: a gRPC error of the handler must not look like one of the stream.
 				return nil, fmt.Errorf("record %d: %v", record.Offset, err)
@@ -63,6 +67,15 @@ func readStream(
 		}
 		silence.Reset(longestSilence)
 	}
+}
+
+// isLost tells whether the record stands for a lost one. A record with any content does not, whatever its headers.
+func isLost(record *pb.ReadRecord) bool {
+	if record.Key != nil || len(record.Value) > 0 || record.NoValue || len(record.Headers) != 1 {
+		return false
+	}
+	header := record.Headers[0]
+	return header.Name == "quorate.lost" && len(header.Value) == 0 && !header.NoValue
 }
 
 // printRecords prints each record with the position from which a later run goes on.

@@ -7,6 +7,12 @@ import { Cluster } from './cluster.js';
 // A node sends a sign of life every two seconds.
 const SILENCE_MS = 6000;
 
+// Whether the record stands for a lost one. A record with any content does not, whatever its headers.
+function isLost({ key, value, noValue, headers }) {
+  if (key || value.length > 0 || noValue || headers.length !== 1) return false;
+  return headers[0].name === 'quorate.lost' && headers[0].value.length === 0 && !headers[0].noValue;
+}
+
 async function* follow(cluster, start) {
   const request = { ...start, follow: true, plain: true, committed: true };
   request.consistency = 'CONSISTENCY_LINEARIZABLE_ANY_REPLICA';
@@ -19,7 +25,13 @@ async function* follow(cluster, start) {
       for await (const response of stream) {
         clearTimeout(silence);
         if (response.batches.length > 0) throw new Error('this node sends no plain records: upgrade it');
-        yield* response.records;
+        for (const record of response.records) {
+          if (isLost(record)) {
+            const next = `${request.groupId}:${BigInt(record.offset) + 1n}`;
+            throw new Error(`record ${record.offset} is lost; to go on after it, give the position ${next}`);
+          }
+          yield record;
+        }
         request.offset = response.nextOffset ?? request.offset;
         silence = setTimeout(() => stream.cancel(), SILENCE_MS);
       }

@@ -14,7 +14,7 @@ import grpc
 from cluster import Cluster, connect, trailers
 from quorate.v1.group_service_pb2 import CommitRequest, FindCoordinatorRequest, JoinRequest, LeaveRequest, OffsetCommit
 from quorate.v1.group_service_pb2_grpc import GroupServiceStub
-from read import follow
+from read import follow, is_lost
 
 # After these refusals, the member has lost the partition or its topic is gone.
 LOST = {"NOT_OWNER", "UNKNOWN_MEMBER", "UNKNOWN_TOPIC", "UNKNOWN_PARTITION", "TOPIC_RECREATED"}
@@ -32,12 +32,6 @@ def on_gap(assigned, reason, next_offset):
     """Records before next_offset cannot be read. If this function returns, the member skips them."""
     raise RuntimeError(f"{reason}: records before offset {next_offset} of {assigned.topic}/{assigned.partition} cannot be read;"
                        " to skip them, reset the group to that offset, or let on_gap return")
-
-
-def is_lost(record):
-    """Whether the record stands for a lost one. A record with any content does not, whatever its headers."""
-    headers = [(header.name, header.value, header.no_value) for header in record.headers]
-    return headers == [("quorate.lost", b"", False)] and not (record.HasField("key") or record.value or record.no_value)
 
 
 class Member:
@@ -199,7 +193,7 @@ class Member:
             # A group without a committed offset begins at the first record that is kept.
             start = {"earliest": True} if offset is None else {"offset": offset}
             try:
-                async for record in follow(self.cluster, where | start):
+                async for record in follow(self.cluster, where | start, yields_lost=True):
                     if is_lost(record):
                         yield record.offset + 1, on_gap, assigned, "LOST", record.offset + 1
                     else:

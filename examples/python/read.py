@@ -13,7 +13,18 @@ from quorate.v1.log_service_pb2 import ReadRequest
 SILENCE_SECONDS = 6
 
 
-async def follow(cluster, start):
+class RecordLost(Exception):
+    """The record is damaged on all replicas, and an operator has accepted that."""
+
+
+def is_lost(record):
+    """Whether the record stands for a lost one. A record with any content does not, whatever its headers."""
+    headers = [(header.name, header.value, header.no_value) for header in record.headers]
+    return headers == [("quorate.lost", b"", False)] and not (record.HasField("key") or record.value or record.no_value)
+
+
+async def follow(cluster, start, yields_lost=False):
+    """Raises RecordLost at a lost record, unless the caller asks for such records and checks is_lost itself."""
     request = ReadRequest(**start, follow=True, plain=True, committed=True, consistency="CONSISTENCY_LINEARIZABLE_ANY_REPLICA")
     while True:
         node = cluster.nodes[0]
@@ -24,6 +35,9 @@ async def follow(cluster, start):
                 if response.batches:
                     raise RuntimeError("this node sends no plain records: upgrade it")
                 for record in response.records:
+                    if is_lost(record) and not yields_lost:
+                        position = f"{request.group_id}:{record.offset + 1}"
+                        raise RecordLost(f"record {record.offset} is lost; to go on after it, give the position {position}")
                     yield record
                 if response.HasField("next_offset"):
                     request.offset = response.next_offset
@@ -52,5 +66,7 @@ if __name__ == "__main__":
         asyncio.run(main(*sys.argv[1:]))
     except grpc.RpcError as error:
         sys.exit(error.details())
+    except RecordLost as error:
+        sys.exit(str(error))
     except KeyboardInterrupt:
         sys.exit(130)

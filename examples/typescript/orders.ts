@@ -43,7 +43,14 @@ do {
   if (typeof page === 'string' || !('records' in page)) {
     throw new Error('the answer is not one JSON document');
   }
-  page.records.forEach(record => console.log(`read ${record.value}`));
+  for (const record of page.records) {
+    // An empty record with only this header stands for a lost one.
+    const isEmpty = record.key == null && record.keyBase64 == null && record.value === '';
+    if (isEmpty && record.headers.length === 1 && record.headers[0].name === 'quorate.lost' && record.headers[0].value === '') {
+      throw new Error(`record ${record.offset} of partition ${record.partition} is lost`);
+    }
+    console.log(`read ${record.value}`);
+  }
   cursor = page.cursor;
   remaining = BigInt(page.remainingRecords);
 } while (remaining > 0n);

@@ -9,11 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
 import io.quorate.client.LogRecord;
+import io.quorate.client.PartitionWriter;
+import io.quorate.client.ProducerConfig;
 import io.quorate.client.transaction.TransactionalProducer;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.TestNode;
 import io.quorate.testkit.WithQuorate;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -107,12 +110,7 @@ class LanguagesTest {
                         .map(record -> new String(record.value(), ISO_8859_1))
                         .toList());
 
-        long group = cluster.client()
-                .admin()
-                .describeTopic(log.topic())
-                .partitions()
-                .get(0)
-                .groupId();
+        long group = groupIdOf(log);
         try (Program reader = language.start("read", follower, log.topic(), group + ":2")) {
             List<String> printed = reader.nextLines(2);
             assertEquals(lines.subList(2, 4), fields(printed, "value"));
@@ -147,6 +145,50 @@ class LanguagesTest {
         try (Program reader = language.start("read", log.leaderFirst(), log.topic())) {
             assertEquals(List.of("committed"), fields(reader.nextLines(1), "value"));
         }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @EnumSource
+    @DisplayName("stop at a lost record, name the position after it, and take no record with content for a lost one:")
+    void lost(Language language) throws Exception {
+        language.prepare();
+        WatchedLog log = new WatchedLog(cluster, "lost-" + language);
+        LogRecord empty = LogRecord.of(new byte[0]);
+        LogRecord lost = empty.withHeader("quorate.lost", new byte[0]);
+        List<LogRecord> intact = List.of(
+                empty,
+                lost.withHeader("quorate.dead.topic", "jobs".getBytes(UTF_8)),
+                empty.withHeader("quorate.lost", "no".getBytes(UTF_8)),
+                new LogRecord(Optional.of(new byte[0]), new byte[0], lost.headers(), lost.timestampMillis()),
+                new LogRecord(Optional.of(new byte[] {-1}), new byte[0], lost.headers(), lost.timestampMillis()),
+                LogRecord.of("last".getBytes(UTF_8)).withHeader("quorate.lost", new byte[0]));
+        try (PartitionWriter writer = cluster.client().writer(log.topic(), 0, ProducerConfig.DEFAULT)) {
+            writer.append(List.of(LogRecord.of("first".getBytes(UTF_8))));
+            writer.append(List.of(lost));
+            writer.append(intact);
+        }
+        String after = groupIdOf(log) + ":2";
+
+        try (Program reader = language.start("read", log.leaderFirst(), log.topic())) {
+            assertEquals(List.of("first"), fields(reader.nextLines(1), "value"));
+            reader.assertNoFurtherLine();
+            assertEquals(1, reader.finish());
+            assertTrue(
+                    reader.errors().contains("is lost; to go on after it, give the position " + after),
+                    reader.errors());
+        }
+        try (Program reader = language.start("read", log.leaderFirst(), log.topic(), after)) {
+            assertEquals(List.of("", "", "", "", "", "last"), fields(reader.nextLines(intact.size()), "value"));
+        }
+    }
+
+    private long groupIdOf(WatchedLog log) {
+        return cluster.client()
+                .admin()
+                .describeTopic(log.topic())
+                .partitions()
+                .getFirst()
+                .groupId();
     }
 
     private static void awaitAcknowledgement(Program writer, long baseOffset) throws Exception {

@@ -74,6 +74,11 @@ final class Program implements AutoCloseable {
         }
     }
 
+    /** Fails if the program prints another line, or does not end its output. */
+    void assertNoFurtherLine() throws InterruptedException {
+        assertEquals(Optional.empty(), lines.poll(60, TimeUnit.SECONDS));
+    }
+
     /** Ends the input, and returns the exit code. */
     int finish() throws IOException, InterruptedException {
         try {

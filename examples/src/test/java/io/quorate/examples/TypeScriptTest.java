@@ -2,10 +2,15 @@
 package io.quorate.examples;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.quorate.client.LogRecord;
+import io.quorate.client.Producer;
+import io.quorate.client.ProducerConfig;
 import io.quorate.testkit.TestCluster;
 import io.quorate.testkit.WithQuorate;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,15 +24,20 @@ import org.junit.jupiter.api.condition.OS;
 @Timeout(300)
 @Tag("languages")
 class TypeScriptTest {
-    @Test
-    @DisplayName("compiles strictly, appends once, reads in pages and searches")
-    void runs(TestCluster cluster) throws Exception {
-        String node = cluster.node(1).httpUri().toString();
+    private static String node;
+
+    @BeforeAll
+    static void compile(TestCluster cluster) throws Exception {
+        node = cluster.node(1).httpUri().toString();
         try (Program look = new Program(List.of("bash", "-c", "command -v node && test -d typescript/node_modules"))) {
             assertEquals(0, look.finish(), "needs Node.js, and npm ci in examples/typescript");
         }
         run("typescript/build", node);
+    }
 
+    @Test
+    @DisplayName("compiles strictly, appends once, reads in pages and searches")
+    void runs() throws Exception {
         List<String> first = run("node", "typescript/orders.js", node, "orders");
         List<String> second = run("node", "typescript/orders.js", node, "orders");
 
@@ -41,6 +51,20 @@ class TypeScriptTest {
                 first.stream().sorted().toList());
         assertEquals("stored 3, duplicate: true", second.get(0));
         assertEquals(first.subList(1, 5), second.subList(1, second.size()));
+    }
+
+    @Test
+    @DisplayName("stops at a lost record")
+    void lost(TestCluster cluster) throws Exception {
+        cluster.createTopic("damaged", 1);
+        try (Producer producer = cluster.client().producer("damaged", ProducerConfig.DEFAULT)) {
+            producer.send(LogRecord.of(new byte[0]).withHeader("quorate.lost", new byte[0]));
+        }
+
+        try (Program program = new Program(List.of("node", "typescript/orders.js", node, "damaged"))) {
+            assertEquals(1, program.finish());
+            assertTrue(program.errors().contains("record 0 of partition 0 is lost"), program.errors());
+        }
     }
 
     private static List<String> run(String... command) throws Exception {
