@@ -41,7 +41,7 @@ class TransactionsUpgradeLiveTest {
 
     @Test
     @DisplayName(
-            "refuses transactions with the reason, serves them after the last node, and shows a released reader no hole")
+            "refuses transactions with the reason, serves them after the last node, and refuses a released reader at aborted records")
     void transactions(@TempDir Path directory) {
         List<String> released = ReleasedBuild.THIRD.launcher();
         try (LiveCluster cluster = LiveCluster.start(directory, 3, LiveCluster.SLOW_TICKS, released);
@@ -76,14 +76,19 @@ class TransactionsUpgradeLiveTest {
                 assertTrue(versionsOf(client).finalizedFeaturesEpoch() > before.finalizedFeaturesEpoch());
             }
 
-            commitAndAbort(quorate);
+            try (TransactionalProducer producer = quorate.transactionalProducer("own")) {
+                producer.transact(tx -> tx.send(TOPIC, LogRecord.of("own 1".getBytes(UTF_8))));
+                assertEquals("own 1\n", outputOf(cluster.quorate(released, "read", TOPIC, "--timeout", "60s")));
+                abort(producer);
+            }
             commitAndAbort(settings);
             Await.until("node 1 has coordinators", Await.HANG, () -> hasCoordinators(quorate, cluster.node(1)));
 
-            // The released command reads with the released Java client, which a hole would stop.
-            assertEquals(
-                    "own 1\nown aborted\nKafka's 1\nKafka's aborted\n",
-                    outputOf(cluster.quorate(released, "read", TOPIC, "--timeout", "60s")));
+            // The released command reads with the released Java client, which cannot pass a hole.
+            QuorateProcess.Outcome refused = cluster.quorate(released, "read", TOPIC, "--timeout", "60s");
+            assertEquals(2, refused.exitCode(), refused::toString);
+            assertTrue(refused.errors().contains("cannot pass such holes; upgrade the client"), refused::toString);
+            assertFalse(refused.output().contains("aborted"), refused::toString);
             assertEquals("own 1\nKafka's 1\n", outputOf(cluster.quorate("read", TOPIC, "--timeout", "60s")));
         }
     }
@@ -98,17 +103,13 @@ class TransactionsUpgradeLiveTest {
                 .anyMatch(group -> group.topic().equals(TransactionApi.TOPIC));
     }
 
-    private static void commitAndAbort(QuorateClient quorate) {
-        try (TransactionalProducer producer = quorate.transactionalProducer("own")) {
-            producer.transact(tx -> tx.send(TOPIC, LogRecord.of("own 1".getBytes(UTF_8))));
-            assertThrows(
-                    CancellationException.class,
-                    () -> producer.transact(tx -> {
-                        tx.send(TOPIC, LogRecord.of("own aborted".getBytes(UTF_8)))
-                                .join();
-                        throw new CancellationException();
-                    }));
-        }
+    private static void abort(TransactionalProducer producer) {
+        assertThrows(
+                CancellationException.class,
+                () -> producer.transact(tx -> {
+                    tx.send(TOPIC, LogRecord.of("own aborted".getBytes(UTF_8))).join();
+                    throw new CancellationException();
+                }));
     }
 
     private static void commitAndAbort(Map<String, Object> settings) {
