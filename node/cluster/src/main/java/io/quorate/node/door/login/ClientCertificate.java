@@ -130,7 +130,7 @@ public record ClientCertificate(
     boolean predatesDeletion(String user, AccessState state) {
         Stream<String> registered = hasUrn() ? Stream.empty() : sans.stream().map(User::normalSan);
         return Stream.concat(Stream.of(user), registered)
-                .map(state.deletions()::get)
+                .map(name -> state.deletions().get(name))
                 .anyMatch(deleted -> deleted != null && issuedMillis <= deleted);
     }
 
