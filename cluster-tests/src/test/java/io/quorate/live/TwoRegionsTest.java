@@ -118,7 +118,6 @@ class TwoRegionsTest {
         first.awaitWrites();
         at(west, "link", "create", Region.LINK, "--all-topics", "--standby");
         awaitCopied(west);
-        west.admin().queues().create(Shop.QUEUE, ORDERS);
 
         Shop second = switchAsPlanned(first, east, west);
         Shop third = switchAsPlanned(second, west, east);
