@@ -22,6 +22,9 @@ public final class ConfiguredSources implements LinkSources {
     private final Optional<Path> directory;
     private final int nodeId;
 
+    /** That of the thread which starts the node. The test kit gives it a loader with its own copy of Kafka's library. */
+    private final ClassLoader libraries = Thread.currentThread().getContextClassLoader();
+
     ConfiguredSources(Optional<Path> directory, int nodeId) {
         this.directory = directory;
         this.nodeId = nodeId;
@@ -48,9 +51,8 @@ public final class ConfiguredSources implements LinkSources {
                             + " may call no source; set links.sources_dir on each node to a directory with the file "
                             + file + ", and restart the node");
         }
-        Optional<SourceProtocol> protocol = ServiceLoader.load(
-                        SourceProtocol.class, SourceProtocol.class.getClassLoader())
-                .findFirst();
+        Optional<SourceProtocol> protocol =
+                ServiceLoader.load(SourceProtocol.class, libraries).findFirst();
         if (protocol.isEmpty()) {
             return refused(
                     Reason.SOURCE_UNAVAILABLE,
