@@ -20,11 +20,18 @@ public record Exposure(List<String> keys, TlsMode tls, boolean hasAdminFile, Pat
     /** @throws ConfigException if the node must not start */
     public void check() {
         Optional<String> lack = keys.isEmpty() ? Optional.empty() : lack();
-        if (lack.isPresent()) {
-            throw new ConfigException(List.of("this node listens beyond loopback (" + String.join(", ", keys)
-                    + "), but " + lack.get() + ". For a cluster that anybody on the network may read and delete,"
-                    + " set security.allow_open to true"));
+        if (lack.isEmpty()) {
+            return;
         }
+        String exposed = "this node listens beyond loopback (" + String.join(", ", keys) + ")";
+        // A member that alone got TLS would be cut off. An earlier release ignores the variable, but not the key.
+        throw new ConfigException(List.of(
+                isNew()
+                        ? exposed + ", but " + lack.get() + ". For a cluster that anybody on the network may read and"
+                                + " delete, set security.allow_open to true"
+                        : exposed + ", but does not require TLS. If its cluster is open too, start it with the variable"
+                                + " QUORATE_SECURITY_ALLOW_OPEN=true, and secure the cluster afterwards as"
+                                + " docs/guides/security.md says. Otherwise give it the tls keys of the other nodes"));
     }
 
     private Optional<String> lack() {
