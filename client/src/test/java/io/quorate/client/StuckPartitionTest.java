@@ -85,6 +85,25 @@ class StuckPartitionTest extends ProducerFixture {
     }
 
     @Test
+    @DisplayName("since its leader changes, a refused record without a key does not get behind a later one")
+    void keepsOrder() throws Exception {
+        Producer producer = producer(2);
+        get(producer.send(record("1")));
+        get(producer.send(record("2")));
+        cluster.script(new Step.Hold());
+        CompletableFuture<AppendResult> refused = producer.send(record("3"));
+        int oldLeader = cluster.awaitReceived(3).getLast().nodeId();
+        get(producer.send(record("4")));
+
+        cluster.elect(0, 3);
+        cluster.node(oldLeader).breakSessions(cluster.notLeader(3, 2));
+        get(refused);
+
+        assertEquals(List.of("2", "4"), cluster.values(1));
+        assertEquals(List.of("1", "3"), cluster.values(0));
+    }
+
+    @Test
     @DisplayName("each record has its full delivery timeout, however old the records before it are")
     @MostlyWaits
     void ownTime() throws Exception {

@@ -18,7 +18,10 @@ import java.util.function.IntFunction;
  * Distributes records without a key, which may go to any partition. Loop only, except where it says otherwise.
  *
  * <p>A partition gets a batch only when it has an open session and room, and the partitions take turns. So a partition
- * without a leader, or with full disks, holds no record up.
+ * without a leader, or with full disks, holds no further record up.
+ *
+ * <p>A <i>run</i> is the batches that one partition gets in a row. Only those of the last run go to another partition after
+ * a refusal. An earlier one waits for its own partition, because another one may have later records already.
  */
 final class KeylessRecords implements PartitionSender.Keyless, Beat.Part {
     /** Each round of opening sessions reaches this many times as far as the one before. */
@@ -36,6 +39,11 @@ final class KeylessRecords implements PartitionSender.Keyless, Beat.Part {
     private int turn;
     /** The partitions below this one have been asked to open their sessions. */
     private int sought;
+
+    /** The number of the last run. The first one has 1. */
+    private long run;
+    /** The partition of that run; -1 before the first one. */
+    private int lastTaker = -1;
 
     private boolean distributing;
 
@@ -100,6 +108,11 @@ final class KeylessRecords implements PartitionSender.Keyless, Beat.Part {
             return false;
         }
         turn = (taker.get().partition() + 1) % scope.spread().partitions();
+        if (taker.get().partition() != lastTaker) {
+            lastTaker = taker.get().partition();
+            run++;
+        }
+        batch.setRun(run);
         taker.get().take(batch);
         return true;
     }
@@ -193,6 +206,11 @@ final class KeylessRecords implements PartitionSender.Keyless, Beat.Part {
                         + Durations.millis(scope.config().deliveryTimeout()) + " ms",
                 Outcome.NOT_APPLIED,
                 next.outage());
+    }
+
+    @Override
+    public boolean mayMove(PendingBatch batch) {
+        return batch.spread() == PendingBatch.ANYWHERE && batch.run() == run;
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -248,9 +249,9 @@ final class PartitionBacklog {
         unsent.forEach(batch -> scope.reports().fail(batch, error));
     }
 
-    /** Takes out the last batches without a key that surely are not in this log. Another partition may get them. */
-    List<PendingBatch> withdraw() {
-        return batches.withdraw(PendingBatch::mayGoAnywhere);
+    /** Takes out the last batches that may move and surely are not in this log. Another partition may get them. */
+    List<PendingBatch> withdraw(Predicate<PendingBatch> mayMove) {
+        return batches.withdraw(mayMove);
     }
 
     /**

@@ -30,6 +30,9 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
         /** This partition has begun or ceased to accept batches. */
         void onChange();
 
+        /** Whether this batch has no key, and would get behind no later one in another partition. */
+        boolean mayMove(PendingBatch batch);
+
         /** These batches were given to this partition, and surely are not in its log. */
         void putBack(List<PendingBatch> batches);
 
@@ -269,7 +272,7 @@ final class PartitionSender implements AppendSession.Listener, PartitionRoute.Ow
         backlog.sessionEnded(from, failure);
         if (!failure.isRefusalOfBatch()) {
             stalled = true;
-            keyless.putBack(backlog.withdraw());
+            keyless.putBack(backlog.withdraw(keyless::mayMove));
         }
         if (failure.isDenial() && !from.isOpened()) {
             // Rights belong to the topic, so no other partition would take the records.

@@ -40,6 +40,9 @@ final class PendingBatch {
     private List<Flush> flushes = List.of();
     private boolean reported;
 
+    /** Only without a key: the {@linkplain KeylessRecords run} in which a partition has got it last; 0 before that. */
+    private long run;
+
     /** Whether its records must get into the log together. */
     private boolean atomic;
 
@@ -109,9 +112,12 @@ final class PendingBatch {
         return spread;
     }
 
-    /** Whether its records have no key, and may go to any partition. */
-    boolean mayGoAnywhere() {
-        return spread == ANYWHERE;
+    long run() {
+        return run;
+    }
+
+    void setRun(long run) {
+        this.run = run;
     }
 
     int sizeBytes() {
@@ -287,6 +293,7 @@ final class PendingBatch {
             reservedLeft -= part.reservedBytes;
             part.sealedNanos = sealedNanos;
             part.reported = reported;
+            part.run = run;
             flushes.forEach(part::await);
         }
         flushes.forEach(Flush::end);
