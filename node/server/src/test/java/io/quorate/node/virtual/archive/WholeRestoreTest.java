@@ -196,6 +196,28 @@ class WholeRestoreTest {
     }
 
     @Test
+    @DisplayName("says in its plan that a queue's letters stay marked as sent back")
+    void resentLetters() {
+        write(1);
+        cluster.topic("dead");
+        cluster.alter("dead", TopicSettings.Change.NONE.with(TopicSetting.TAKES_DEAD_LETTERS, true), 0)
+                .value();
+        new WorkedQueue(cluster, "mailer", TABLE)
+                .create(Map.of("errors.deadletterqueue.topic.name", "dead"))
+                .value();
+        cluster.delete(TABLE.topic()).value();
+        TopicRestore.Request dryRun =
+                new TopicRestore.Request(TABLE.topic(), TABLE.topic(), 0, TopicSettings.Change.NONE, true);
+
+        cluster.poll("a plan that names the letters", () -> cluster.<TopicRestore>askMetadataLeader(
+                        "a plan", (leader, answer) -> leader.restoreTopic(dryRun, answer))
+                .value()
+                .plan()
+                .toString()
+                .contains("records that were resent from dead after that time are missing"));
+    }
+
+    @Test
     @DisplayName("stores its queues and coordinators in these bytes")
     void storedBytes() {
         StoredRestore restore = StoredRestore.newBuilder()

@@ -322,7 +322,20 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                 + "; queues that get their unfinished records back: "
                 + (queues.isEmpty()
                         ? "none"
-                        : queues.stream().map(QueueDefinition::name).collect(Collectors.joining(", ")));
+                        : queues.stream().map(QueueDefinition::name).collect(Collectors.joining(", ")))
+                + ofResentLetters(queues);
+    }
+
+    /** A dead-letter topic is not restored with its origin, so it still counts those letters as sent back. */
+    private static String ofResentLetters(List<QueueDefinition> queues) {
+        String topics = queues.stream()
+                .flatMap(queue -> queue.settings().deadLetterTopic().stream())
+                .distinct()
+                .collect(Collectors.joining(", "));
+        return topics.isEmpty()
+                ? ""
+                : "; records that were resent from " + topics + " after that time are missing, and no resend repeats"
+                        + " them; quorate dead-letters list --all shows their letters";
     }
 
     private static StoredRestore.Cut.Builder storedOf(GroupCut cut) {
