@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.quorate.client.Admin;
 import io.quorate.client.ClientConfig;
 import io.quorate.client.LogRecord;
 import io.quorate.client.PartitionWriter;
@@ -89,8 +90,8 @@ final class LevelThreeData {
                         > now);
     }
 
-    /** Also commits one more transaction under the stored id. */
-    void assertIsWhole() {
+    /** Also commits one more transaction under the stored id, which must follow a hole only after a restore. */
+    void assertIsWhole(boolean isRestored) {
         NamespaceAdmin.NamespaceInfo namespace = client.namespaces().describe(PREFIX);
         assertEquals(3, namespace.topics());
         assertEquals(Map.of(Limit.GROUPS, 5L, Limit.TRANSACTIONAL_IDS, 7L), namespace.limits());
@@ -107,7 +108,13 @@ final class LevelThreeData {
             transact(producer, "third", () -> {});
         }
         for (String topic : List.of(TIERED, PLAIN)) {
-            assertEquals(List.of("0=first", "2=second", "3=third"), read(topic), topic);
+            List<Admin.TailInfo.Hole> holes = client.admin().tail(topic, 0).largeHoles();
+            assertEquals(
+                    isRestored ? List.of(3L) : List.of(),
+                    holes.stream().map(Admin.TailInfo.Hole::fromOffset).toList(),
+                    topic);
+            long next = isRestored ? holes.getFirst().toOffset() : 3;
+            assertEquals(List.of("0=first", "2=second", next + "=third"), read(topic), topic);
         }
     }
 

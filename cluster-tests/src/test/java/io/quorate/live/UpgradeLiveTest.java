@@ -303,7 +303,7 @@ class UpgradeLiveTest {
             assertEquals(before, contents());
             assertEquals(groupsAndUsers, hasGroupsAndUsers ? groupsAndUsers() : List.of());
             if (hasArchive) {
-                levelThree().assertIsWhole();
+                levelThree().assertIsWhole(false);
                 levelThree().awaitArchived(); // The release's archive goes on growing.
                 cluster.nodes().forEach(LiveCluster.Node::kill);
                 assertForkHas(before, groupsAndUsers);
@@ -360,7 +360,7 @@ class UpgradeLiveTest {
             }
             assertEquals(records, restored);
             assertEquals(groupsAndUsers, groupsAndUsers());
-            levelThree().assertIsWhole();
+            levelThree().assertIsWhole(true);
         }
     }
 

@@ -168,7 +168,7 @@ final class NodeReplicas {
                 seams.prng(),
                 (long) settings.tickMillis() * settings.raft().electionTimeoutTicks());
         local.campaigns().holdBelow(member.lives.own().groupId());
-        local.factory().findLossesIn(this::mayHaveLost);
+        local.factory().findLossesIn(new KnownLosses());
         metadata = openRegistry(shared, storage.takeRegistryLog());
         metadata.startGroupIdsAt(() -> member.lives.own().groupId());
 
@@ -293,13 +293,23 @@ final class NodeReplicas {
         return metadata;
     }
 
-    /** A link fetches the lost records of a copy again, also if the log has lost the command that lets it follow. */
-    private boolean mayHaveLost(BreakLosses.Break at) {
-        return registry()
-                        .nameOf(at.groupId())
-                        .filter(name -> registry().links().isLinked(name.topic()))
-                        .isEmpty()
-                && member.lives.mayHaveLost(at);
+    private final class KnownLosses implements BreakLosses {
+        /** A link fetches the lost records of a copy again, also if the log has lost the command that lets it follow. */
+        @Override
+        public boolean mayHaveLost(BreakLosses.Break at) {
+            return registry()
+                            .nameOf(at.groupId())
+                            .filter(name -> registry().links().isLinked(name.topic()))
+                            .isEmpty()
+                    && member.lives.mayHaveLost(at);
+        }
+
+        @Override
+        public boolean canAllNameHoles() {
+            return metadata.members().stream()
+                    .allMatch(node -> member.peers.takesPart(node)
+                            && member.peers.featureLevel(node).orElse(0) >= Feature.NAMED_HOLES.level());
+        }
     }
 
     private MetadataStateMachine registry() {

@@ -11,6 +11,7 @@ import io.quorate.raft.log.EntryType;
 import io.quorate.raft.log.Payload;
 import io.quorate.raft.log.TermStarts;
 import io.quorate.wire.Holes;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Leaves a hole after a {@linkplain Breaks break} that may have lost records, so that their offsets are not given again. A reader
@@ -26,8 +27,17 @@ import io.quorate.wire.Holes;
  *
  * <p>A node that joins after the break does not know what was lost. It need not: a leader proposes the hole before it changes the
  * members, so a log that makes the new node a voter has the command too.
+ *
+ * <p>A backup from an earlier release has a lower feature level, which rises a moment after the start. The leader waits for that.
+ * Otherwise a race would decide whether the partition gets a hole, and whether it has a name. If nodes are missing, the leader
+ * goes on, and decides again if the level allows a hole before the first record has come.
  */
 final class BreakHole {
+    private static final long LEVEL_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** Five seconds. A registry that cannot raise the level must not stop the partition. */
+    private static final int MAX_LEVEL_POLLS = 50;
+
     private final PartitionReplica partition;
     private final Replica replica;
     private final PartitionStateMachine machine;
@@ -39,6 +49,13 @@ final class BreakHole {
     private long endOffset;
 
     private boolean needsCommand;
+
+    /** Whether the feature level allowed no hole when the log ended at {@link #decidedOffset}. */
+    private boolean lacksLevel;
+
+    private long decidedOffset;
+    private int levelPolls;
+    private boolean isPollDue;
 
     BreakHole(PartitionReplica partition, BreakLosses losses) {
         this.partition = partition;
@@ -52,7 +69,15 @@ final class BreakHole {
         if (!replica.isReadyLeader()) {
             return false;
         }
-        if (decidedTerm != replica.core().term()) {
+        if (lacksLevel && replica.core().nextOffset() != decidedOffset) {
+            // A record has followed the break, so a hole would come too late.
+            lacksLevel = false;
+        }
+        if (decidedTerm != replica.core().term() || (lacksLevel && isOn(Feature.LINKS))) {
+            if (awaitsLevel()) {
+                pollLater();
+                return true;
+            }
             decide();
         }
         boolean isAdmitted = true;
@@ -64,12 +89,39 @@ final class BreakHole {
 
     /** Whether the applied log ends before the end of a hole. A reader of a lost offset would be told that it does not exist. */
     boolean isUnfinished() {
-        proposeRest();
+        if (proposeRest()) {
+            return true;
+        }
         long end = decidedTerm == replica.core().term() ? endOffset : 0;
         return machine.nextOffset() < Math.max(end, machine.largeHoles().endOffset());
     }
 
+    private boolean awaitsLevel() {
+        return !isOn(Feature.NAMED_HOLES)
+                && levelPolls < MAX_LEVEL_POLLS
+                && !partition.followsLink()
+                && endOfDueHole() > 0
+                && losses.canAllNameHoles();
+    }
+
+    /** The requests that wait are taken up again as after an applied entry. */
+    private void pollLater() {
+        if (!isPollDue) {
+            isPollDue = true;
+            replica.context().loop().schedule(LEVEL_POLL_NANOS, () -> {
+                isPollDue = false;
+                levelPolls++;
+                if (replica.isReadyLeader()) {
+                    replica.run(() -> partition.onApplied(replica.appliedIndex()));
+                }
+            });
+        }
+    }
+
     private void decide() {
+        levelPolls = 0;
+        lacksLevel = !isOn(Feature.LINKS);
+        decidedOffset = replica.core().nextOffset();
         decidedTerm = replica.core().term();
         long named = machine.largeHoles().endOffset();
         // Skips need the level of links. A cluster of that level gets its hole, although no command can name it.

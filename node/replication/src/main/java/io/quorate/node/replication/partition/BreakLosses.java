@@ -16,4 +16,9 @@ public interface BreakLosses {
     record Break(long groupId, long generation, long lastGeneration, boolean beginsLog) {}
 
     boolean mayHaveLost(Break at);
+
+    /** Whether all nodes run a release that names holes, so that the feature level has risen or is about to. */
+    default boolean canAllNameHoles() {
+        return false;
+    }
 }

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.logstore.sim.SimulatedDisk;
 import io.quorate.node.api.ClusterChange;
+import io.quorate.node.api.ClusterView.ReplicaRole;
+import io.quorate.node.api.LargeHoles;
 import io.quorate.node.api.Marks;
 import io.quorate.node.api.Result;
 import io.quorate.node.api.Slice;
@@ -18,6 +20,7 @@ import io.quorate.node.virtual.VirtualGroup;
 import io.quorate.node.virtual.VirtualNode;
 import io.quorate.node.virtual.VirtualRecovery;
 import io.quorate.node.virtual.WorkedQueue;
+import io.quorate.node.virtual.groups.GroupOffsetsTest;
 import io.quorate.raft.log.EntryType;
 import io.quorate.raft.message.AppendRequest;
 import io.quorate.raft.message.VoteRequest;
@@ -26,6 +29,8 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The partition has two records. {@link ReusedOffsetsTest} has the kinds of break. */
 @DisplayName("The hole after a break")
@@ -145,6 +150,70 @@ class HoleAfterBreakTest {
 
         assertTrue(cluster.append(orders, plain("new")).baseOffset > 1_000_000_000);
         assertEquals(cluster.node(3), cluster.leader(orders));
+    }
+
+    @ParameterizedTest(name = "of level {0}")
+    @ValueSource(ints = {3, 4})
+    @DisplayName(
+            "waits for the feature level if all nodes know it, and so is left and named after the restore of a backup")
+    void olderBackup(int level) {
+        VirtualCluster old = filledAtLevel(level);
+        VirtualRecovery restorer = new VirtualRecovery(old);
+        List<SimulatedDisk> backup = restorer.backUp();
+        restorer.stopAll();
+        old.network().speak((_, _, message) -> message);
+        // The partition then has its leader before the level rises.
+        old.network()
+                .drop((_, message) -> message instanceof PeerMessage.ForGroup sent
+                        && sent.groupId() == 0
+                        && sent.message() instanceof AppendRequest append
+                        && append.entries().stream().anyMatch(entry -> entry.type() == EntryType.COMMAND)
+                        && old.running().stream()
+                                .flatMap(node -> node.api().view().localGroups().stream())
+                                .noneMatch(group -> group.topic().equals("orders")
+                                        && group.role() == ReplicaRole.LEADER
+                                        && group.appliedIndex() == group.lastIndex()));
+
+        restorer.restore(backup);
+
+        long next = old.append(orders, plain("new")).baseOffset;
+        assertEquals(
+                List.of(new LargeHoles.Hole(2, next)),
+                VirtualCluster.marks(old.leader(orders), orders).largeHoles().holes());
+    }
+
+    @ParameterizedTest(name = "a record came first: {0}")
+    @ValueSource(booleans = {false, true})
+    @DisplayName("is left once the feature level allows it, unless a record has come first")
+    void lateLevel(boolean hasRecord) {
+        VirtualCluster old = filledAtLevel(3);
+        VirtualRecovery restorer = new VirtualRecovery(old);
+        restorer.restore(restorer.backUp());
+        old.awaitLastingLeaders();
+        old.run(10_000);
+        if (hasRecord) {
+            assertEquals(2, old.append(orders, plain("early")).baseOffset);
+        }
+
+        old.network().speak((_, _, message) -> message);
+        old.run(5_000);
+
+        long next = old.append(orders, plain("new")).baseOffset;
+        assertTrue(hasRecord ? next == 3 : next > 1_000_000_000, "at " + next);
+    }
+
+    /** Each node takes the others for an earlier release. */
+    private static VirtualCluster filledAtLevel(int level) {
+        VirtualCluster old = new VirtualCluster(3);
+        old.network()
+                .speak((_, _, message) -> message instanceof PeerMessage.Status status
+                        ? GroupOffsetsTest.atLevel(level, status)
+                        : message);
+        new VirtualRecovery(old).startAll();
+        old.awaitRegistered();
+        old.append(old.topic("orders"), plain("a", "b"));
+        old.run(3_000);
+        return old;
     }
 
     @Test
