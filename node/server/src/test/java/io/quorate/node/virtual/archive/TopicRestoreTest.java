@@ -497,10 +497,10 @@ class TopicRestoreTest {
     }
 
     @Test
-    @DisplayName("warns of a retention, which the request can change")
+    @DisplayName("does not warn of a retention that deletes nothing yet, and lets the request change it")
     void retention() {
         create(TopicSettings.DEFAULT.with(TopicSetting.RETENTION_MS, 3_600_000L), 1);
-        assertTrue(ask(COPY.topic(), 0, true).value().plan().toString().contains("older than 1h"));
+        assertFalse(ask(COPY.topic(), 0, true).value().plan().toString().contains("older than 1h"));
 
         ask(new TopicRestore.Request(
                         TABLE.topic(),

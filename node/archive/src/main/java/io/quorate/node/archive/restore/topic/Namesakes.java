@@ -185,7 +185,7 @@ final class Namesakes {
                         "the archive " + (all().size() > 1 ? "has" : "may have") + " several topics \""
                                 + request.source() + "\"; add " + choices
                                 + (all().size() > LISTED ? ", or an earlier time for an older one" : "")
-                                + "; --dry-run shows the size of each" + aboutGaps())
+                                + "; with such an --at, --dry-run shows its size" + aboutGaps())
                 .with("topic", request.source());
     }
 

@@ -201,11 +201,10 @@ record TopicPlan(TopicState like, StoredRestore restore, List<String> sentences)
                         bringsReaders
                                 ? addReaders(restore, found, cuts, holdings)
                                 : "the restored topic has no queues, and consumer groups have no offsets in it; quorate group reset sets them"));
-        if (!settings.isRetentionOff() && settings.get(TopicSetting.RETENTION_MS) > 0) {
+        if (cuts.stream().anyMatch(cut -> RestoredTopic.isPastRetention(cut, settings, nowMillis))) {
             String retention = TimeSpan.format(Duration.ofMillis(settings.get(TopicSetting.RETENTION_MS)));
             String deletion = "retention deletes at once the records that are older than " + retention;
-            if (!request.settings().values().containsKey(TopicSetting.RETENTION_MS.name())
-                    && cuts.stream().anyMatch(cut -> RestoredTopic.isPastRetention(cut, settings, nowMillis))) {
+            if (!request.settings().values().containsKey(TopicSetting.RETENTION_MS.name())) {
                 throw new RecoveryRefusedException(
                         deletion + ", and the topic has such",
                         "name its retention.ms: --retention 0 keeps them, and --retention " + retention
