@@ -7,6 +7,7 @@ import io.quorate.client.LogRecord;
 import io.quorate.client.QuorateException;
 import io.quorate.client.ReceivedRecord;
 import io.quorate.client.Values;
+import io.quorate.client.internal.net.Durations;
 import io.quorate.v1.GetValueRequest;
 import io.quorate.v1.GetValueResponse;
 import io.quorate.v1.LogServiceGrpc;
@@ -123,7 +124,7 @@ public final class TopicValues implements Values {
     private static long writtenMillis(Latest answer) {
         return answer.record()
                 .map(ReceivedRecord::appendTimeMillis)
-                .or(() -> answer.deletedAt().map(Instant::toEpochMilli))
+                .or(() -> answer.deletedAt().map(Durations::epochMillis))
                 .orElse(Long.MIN_VALUE);
     }
 
