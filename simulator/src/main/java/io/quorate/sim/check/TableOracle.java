@@ -87,10 +87,10 @@ public final class TableOracle {
     }
 
     public static List<Written> recordsOf(StoredBatch batch) {
-        if (batch.isSkip()) {
-            return List.of();
-        }
         List<Written> all = new ArrayList<>();
+        if (batch.isSkip()) {
+            return all;
+        }
         try {
             for (RecordCursor record = batch.open().cursor(); record.next(); ) {
                 all.add(new Written(
